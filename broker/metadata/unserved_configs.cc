@@ -103,7 +103,7 @@ constexpr UnservedConfig kBrokerRows[] = {
     {"log.dir.failure.timeout.ms", kDirectories},
     {"num.replica.alter.log.dirs.threads", kDirectories},
     {"replica.alter.log.dirs.io.max.bytes.per.second", kDirectories},
-    {"replication.quota.", "replication throttles always use a one-second window"},
+    {"replication.quota.", "replication throttles always use a ten-second window"},
 
     {"auto.include.jmx.reporter", kMetrics},
     {"controller.performance.", kMetrics},

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/limit_delay.h"
+
 namespace penstock::replication {
 
 aio::Task<base::Result<>> ReadPlaces::enter(aio::Reactor& here, base::MonoTime until,
@@ -32,7 +34,9 @@ aio::Task<base::Result<>> ReadPlaces::enter(aio::Reactor& here, base::MonoTime u
   const auto registration = given_up.on_cancel([this, id, turn] {
     if (give_up(id)) turn.set(Turn::kTooLate);
   });
+  const base::MonoTime since = here.now();
   const Turn outcome = co_await turn.wait();
+  if (delays_clients_) base::count_delay(base::Limit::kDiskReads, here.now() - since);
   here.cancel(timer);
   if (outcome != Turn::kHasPlace) co_return fail(outcome);
   co_return base::Result<>{};

@@ -28,7 +28,9 @@ namespace penstock::replication {
 
 class ReadPlaces {
  public:
-  explicit ReadPlaces(std::size_t max) : max_(max) {}
+  // With `delays_clients`, waits count towards the limit `disk_reads` of base/limit_delay.h.
+  explicit ReadPlaces(std::size_t max, bool delays_clients = false)
+      : delays_clients_(delays_clients), max_(max) {}
 
   // At least one. Before the first read.
   void set_max(std::size_t max) { max_ = max > 0 ? max : 1; }
@@ -61,6 +63,7 @@ class ReadPlaces {
 
   bool give_up(std::uint64_t id);
 
+  const bool delays_clients_;
   std::mutex mutex_;
   bool is_closed_ = false;
   std::size_t max_;
@@ -84,11 +87,11 @@ struct DiskReads {
     followers.close();
   }
 
-  ReadPlaces consumers{3};    // Fetches of old records, look-ups by time.
-  ReadPlaces followers{2};    // Fetches of those who lag.
-  ReadPlaces loads{2};        // Of coordinators.
-  ReadPlaces truncations{2};  // May look through a whole segment, each.
-  ReadPlaces wakes{1};        // Of logs, for an append: a block each.
+  ReadPlaces consumers{3, true};  // Fetches of old records, look-ups by time.
+  ReadPlaces followers{2, true};  // Fetches of those who lag.
+  ReadPlaces loads{2};            // Of coordinators.
+  ReadPlaces truncations{2};      // May look through a whole segment, each.
+  ReadPlaces wakes{1};            // Of logs, for an append: a block each.
   // Of those who follow a coordinator's log, with what they do about it. They wait while others load.
   ReadPlaces standbys{1};
   std::atomic<int> loads_running = 0;

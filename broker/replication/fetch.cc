@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
+#include "base/limit_delay.h"
 #include "broker/replication/disk_reads.h"
 #include "broker/replication/partition_set.h"
 #include "broker/replication/remote_tier.h"
@@ -116,11 +117,13 @@ FetchOutcome FetchShare::read_item(std::size_t i, Budget& budget) {
   ReadRequest request = item.request;
   request.is_one_batch_guaranteed = !budget.has_records;
   request.bytes_max = static_cast<std::int32_t>(std::min<std::int64_t>(request.bytes_max, budget.bytes_left));
-  if (must_wait_for_quota(*partition, item)) {
+  if (is_throttled(*partition, item)) {
+    outcome.traffic = ReplicationThrottle::Traffic::kCatchUp;
+    request.bytes_max = set_.quotas()->leader.limit_response(request.bytes_max);
+  }
+  if (withhold(outcome)) {
     request.bytes_max = 0;
     request.is_one_batch_guaranteed = false;
-    if (request.offset < partition->log_end_offset())
-      outcome.throttled_until = set_.quotas()->leader.ready_at();
   }
   if (!item.rack.empty()) {
     outcome.read.preferred_reader = partition->preferred_reader(item.rack, request.offset);
@@ -176,6 +179,9 @@ void FetchShare::note_follower(Partition& partition, std::size_t i, FetchOutcome
   }
   if (read.diverging) return;
   if (i >= noted_items_) set_.on_follower_fetch(partition, item.follower);
+  // This fetch may have shown that the follower keeps up. The withheld records are then read again at once.
+  if (outcome.throttled_until != base::MonoTime::max() && !is_throttled(partition, item))
+    outcome.throttled_until = set_.reactor().now();
   read.high_watermark = partition.high_watermark();
   outcome.has_high_watermark_news =
       item.known_high_watermark != kafka::kNoOffset && read.high_watermark > item.known_high_watermark;
@@ -186,14 +192,24 @@ void FetchShare::spend_quota(const Partition& partition, const FetchItem& item, 
   if (item.follower.node == kafka::kNoNode || set_.quotas() == nullptr) return;
   if (!partition.is_throttled_as_leader()) return;
   outcome.charged = &set_.quotas()->leader;
-  outcome.charged->spend(static_cast<std::int64_t>(outcome.read.records.size()), set_.reactor().now());
+  outcome.charged->spend(outcome.traffic, static_cast<std::int64_t>(outcome.read.records.size()),
+                         set_.reactor().now());
+  if (outcome.traffic == ReplicationThrottle::Traffic::kCatchUp && has_bytes(outcome)) throttle_turn_.end();
 }
 
-// KIP-73: a replica that is in sync is never held up.
-bool FetchShare::must_wait_for_quota(const Partition& partition, const FetchItem& item) const {
+bool FetchShare::is_throttled(const Partition& partition, const FetchItem& item) const {
   return item.follower.node != kafka::kNoNode && set_.quotas() != nullptr &&
-         partition.is_throttled_as_leader() && !partition.is_in_sync(item.follower.node) &&
-         set_.quotas()->leader.is_spent(set_.reactor().now());
+         partition.is_throttled_as_leader() && item.request.offset < partition.log_end_offset() &&
+         !partition.is_awaited(item.follower.node, set_.reactor().now());
+}
+
+bool FetchShare::withhold(FetchOutcome& outcome) {
+  if (outcome.traffic != ReplicationThrottle::Traffic::kCatchUp) return false;
+  const base::MonoTime now = set_.reactor().now();
+  const base::MonoTime due = throttle_turn_.due(set_.quotas()->leader.ready_at());
+  base::count_delay(base::Limit::kLeaderReplicationThrottle, throttle_turn_.take_delay(now));
+  if (due > now) outcome.throttled_until = due;
+  return due > now;
 }
 
 aio::Task<std::vector<FetchOutcome>> FetchShare::read(std::int64_t bytes_max, bool is_armed) {
@@ -237,7 +253,8 @@ aio::Task<> FetchShare::read_cold(std::vector<FetchOutcome>& outcomes, Budget& b
     ReadOutcome& read = outcomes[i].read;
     if (!read.cold) continue;
     const bool is_full = budget.bytes_left == 0 && !read.cold->request.is_one_batch_required;
-    if (is_full || (has_records && set_.reactor().now() >= until)) {
+    // An earlier partition's records may have used up the throttle.
+    if (is_full || (has_records && (set_.reactor().now() >= until || withhold(outcomes[i])))) {
       left_out.push_back(std::move(read.cold));
       outcomes[i].has_more = true;
       continue;
@@ -428,7 +445,7 @@ class Gather {
       const auto size = static_cast<std::int64_t>(outcome.read.records.size());
       // Each reactor kept to the limit by itself; together they must too.
       if (bytes_ > 0 && bytes_ + size > plan_.bytes_max) {
-        if (outcome.charged != nullptr) outcome.charged->refund(size, home_.now());
+        if (outcome.charged != nullptr) outcome.charged->spend(outcome.traffic, -size, home_.now());
         outcome.read.records = {};
         outcome.read.aborted.clear();
       }

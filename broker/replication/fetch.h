@@ -16,6 +16,7 @@
 #include "base/aio/task.h"
 #include "broker/replication/idle_partitions.h"
 #include "broker/replication/partition.h"
+#include "broker/replication/quota_turn.h"
 #include "broker/replication/types.h"
 
 namespace penstock::replication {
@@ -45,7 +46,8 @@ struct FetchOutcome {
   bool is_downloading = false;
   // The leader's replication throttle withholds records until this time.
   base::MonoTime throttled_until = base::MonoTime::max();
-  ReplicationQuota* charged = nullptr;  // The records count against this throttle.
+  ReplicationThrottle* charged = nullptr;  // The records count against this throttle.
+  ReplicationThrottle::Traffic traffic = ReplicationThrottle::Traffic::kInSync;
 };
 
 struct FetchPlan {
@@ -101,12 +103,15 @@ class FetchShare : public std::enable_shared_from_this<FetchShare> {
   aio::Task<> read_cold(std::vector<FetchOutcome>& outcomes, Budget& budget);
   void note_follower(Partition& partition, std::size_t i, FetchOutcome& outcome);
   void spend_quota(const Partition& partition, const FetchItem& item, FetchOutcome& outcome);
-  bool must_wait_for_quota(const Partition& partition, const FetchItem& item) const;
+  bool is_throttled(const Partition& partition, const FetchItem& item) const;
+  // Returns whether the throttle withholds the outcome's records now, and notes until when.
+  bool withhold(FetchOutcome& outcome);
 
   PartitionSet& set_;
   std::vector<FetchItem> items_;
   OnChange on_change_;
   std::unique_ptr<Watch[]> watches_;  // One per item, made when first armed.
+  QuotaTurn throttle_turn_;
   std::int64_t changed_bytes_ = 0;
   std::int64_t wanted_bytes_ = 1;
   bool is_change_posted_ = false;

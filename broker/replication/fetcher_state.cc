@@ -6,6 +6,7 @@
 #include <fmt/format.h>  // Ids in log lines.
 
 #include "base/aio/backoff.h"
+#include "base/limit_delay.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/partition_set.h"
 
@@ -21,15 +22,12 @@ namespace {
 constexpr base::Duration kBackoffMin = base::milliseconds(20);
 // A leader that sends damage may have read it badly once; one that goes on has it on its disk.
 constexpr std::uint32_t kRefusalsMax = 5;
-// Nobody wakes a fetcher when its throttle is taken away, and a low one may have it wait for hours.
+// Nothing wakes a fetcher when its throttle is raised or removed.
 constexpr base::Duration kThrottleRecheck = base::seconds(1);
 // A request examines every partition if none has done so for this long.
 constexpr base::Duration kFetcherSweepInterval = base::milliseconds(250);
 // A request that leaves out a flushing partition waits for at most this fraction of the flush's time so far.
 constexpr int kFlushWaitDivisor = 4;
-
-// A replica that has caught up has this long to join the ISR before it counts as bulk work again.
-constexpr base::Duration kJoinTime = base::seconds(5);
 
 // Each running refetch takes memory, a thread of the blocking pool, and disk space for a second log.
 constexpr std::size_t kRefetchesMax = 4;
@@ -104,8 +102,12 @@ FollowerPosition FetcherState::Followed::position(const Partition& partition) co
 }
 
 // A leader holds its high watermark for a replica that has caught up, even before that is in the ISR.
+bool FetcherState::Followed::keeps_up(base::MonoTime now) const {
+  return has_caught_up || caught_up_at > now - kJoinTime;
+}
+
 FetchClass FetcherState::Followed::fetch_class(const Partition& partition, base::MonoTime now) const {
-  return fetch_class_of(partition, has_caught_up || caught_up_at > now - kJoinTime);
+  return fetch_class_of(partition, keeps_up(now));
 }
 
 Partition* FetcherState::follower(const PartitionKey& key, const Followed& followed) const {
@@ -115,14 +117,15 @@ Partition* FetcherState::follower(const PartitionKey& key, const Followed& follo
   return is_following ? partition : nullptr;
 }
 
-base::MonoTime FetcherState::due(base::MonoTime now) const {
+base::MonoTime FetcherState::due(base::MonoTime now) {
   base::MonoTime due = base::MonoTime::max();
   for (const auto& [key, followed] : followed_) {
     if (followed.has_stopped || followed.needs_restart || followed.is_waiting_for_refetch()) continue;
     const Partition* partition = follower(key, followed);
     if (partition == nullptr || partition->is_flush_awaited()) continue;
-    const base::MonoTime free = std::min(
-        throttled_until(*partition, followed).value_or(base::MonoTime::min()), now + kThrottleRecheck);
+    const base::MonoTime free = is_throttled(*partition, followed, now)
+                                    ? std::min(throttled_until(now), now + kThrottleRecheck)
+                                    : base::MonoTime::min();
     due = std::min(due, std::max({followed.not_before, not_before_, free}));
     if (due <= now) break;
   }
@@ -131,7 +134,7 @@ base::MonoTime FetcherState::due(base::MonoTime now) const {
 
 // The leader cannot be told to end a waiting fetch, so one that leaves a partition out must return in time.
 bool FetcherState::is_ready(const Partition& partition, Followed& followed, base::MonoTime now,
-                            base::Duration& wait_max) const {
+                            base::Duration& wait_max) {
   if (followed.is_waiting_for_refetch()) {
     if (followed.refetch) wait_max = std::min(wait_max, kRefetchWaitMax);
     return false;
@@ -147,7 +150,9 @@ bool FetcherState::is_ready(const Partition& partition, Followed& followed, base
     return false;
   }
   followed.flush_awaited_since.reset();
-  const base::MonoTime unthrottled_at = throttled_until(partition, followed).value_or(now);
+  if (!is_throttled(partition, followed, now)) return true;
+  const base::MonoTime unthrottled_at = throttled_until(now);
+  requests_throttled_ |= unthrottled_at <= now;
   if (unthrottled_at > now) wait_max = std::min(wait_max, unthrottled_at - now);
   return unthrottled_at <= now;
 }
@@ -182,6 +187,7 @@ std::optional<FetchRequest> FetcherState::make_request(kafka::BrokerEpoch epoch,
                                                        std::int64_t wall_ms) {
   if (now < not_before_) return std::nullopt;
   base::Duration wait_max = base::milliseconds(options_.wait_max_ms);
+  requests_throttled_ = false;
   if (now >= sweep_at_ || session_.is_next_request_full()) {
     sweep_at_ = now + kFetcherSweepInterval;
     for (const auto& [key, followed] : followed_) {
@@ -197,6 +203,7 @@ std::optional<FetchRequest> FetcherState::make_request(kafka::BrokerEpoch epoch,
       std::max(static_cast<std::int32_t>(std::chrono::ceil<base::milliseconds>(wait_max).count()), 1);
   request.min_bytes = options_.bytes_min;
   request.max_bytes = options_.response_bytes_max;
+  if (requests_throttled_) request.max_bytes = set_.quotas()->follower.limit_response(request.max_bytes);
   session_.fill(request);
   return request;
 }
@@ -293,6 +300,7 @@ void FetcherState::take_records(Partition& partition, Followed& followed, const 
     return back_off(followed, now);
   }
   if (!taken) return refuse(partition, followed, taken.error(), now);
+  spend_quota(partition, followed, data, now);
   followed.failures = followed.refusals = 0;
   followed.has_caught_up = partition.log_end_offset() >= data.high_watermark;
   if (followed.has_caught_up) followed.caught_up_at = now;
@@ -300,13 +308,15 @@ void FetcherState::take_records(Partition& partition, Followed& followed, const 
   // Until a record of its own epoch is committed, a leader's high watermark can be far behind.
   if (followed.has_caught_up && partition.log().latest_epoch() == followed.epoch)
     followed.gaps.on_caught_up(requested_);
-  spend_quota(partition, data, now);
 }
 
-void FetcherState::spend_quota(const Partition& partition, const LeaderData& data, base::MonoTime now) {
-  if (set_.quotas() != nullptr && partition.is_throttled_as_follower()) {
-    set_.quotas()->follower.spend(static_cast<std::int64_t>(data.records.size()), now);
-  }
+void FetcherState::spend_quota(const Partition& partition, const Followed& followed, const LeaderData& data,
+                               base::MonoTime now) {
+  if (set_.quotas() == nullptr || !partition.is_throttled_as_follower() || data.records.empty()) return;
+  using enum ReplicationThrottle::Traffic;
+  const bool is_catching_up = is_throttled(partition, followed, now);
+  set_.quotas()->follower.spend(is_catching_up ? kCatchUp : kInSync, std::ssize(data.records), now);
+  if (is_catching_up) throttle_turn_.end();
 }
 
 bool FetcherState::check_gaps(Partition& partition, Followed& followed, const LeaderData& data,
@@ -358,7 +368,7 @@ void FetcherState::take_refetched(Partition& partition, Followed& followed, cons
     return followed.refetch->set_epoch_start(Offset(answer.diverging_epoch.end_offset));
   }
   const LeaderData data = data_of(answer);
-  spend_quota(partition, data, received.monotonic);
+  spend_quota(partition, followed, data, received.monotonic);
   if (!check_gaps(partition, followed, data, received)) return;
   if (followed.refetch->take(data)) {
     followed.failures = 0;
@@ -457,12 +467,16 @@ void FetcherState::on_restart_ended(const TieredRestart& restart, const base::Re
       restart.topic, restart.key.partition, outcome.error().what());
 }
 
-std::optional<base::MonoTime> FetcherState::throttled_until(const Partition& partition,
-                                                            const Followed& followed) const {
-  const bool is_throttled =
-      set_.quotas() != nullptr && !followed.has_caught_up && partition.is_throttled_as_follower();
-  if (!is_throttled) return std::nullopt;
-  return set_.quotas()->follower.ready_at();
+bool FetcherState::is_throttled(const Partition& partition, const Followed& followed,
+                                base::MonoTime now) const {
+  return set_.quotas() != nullptr && partition.is_out_of_sync_follower() && !followed.keeps_up(now) &&
+         partition.is_throttled_as_follower();
+}
+
+base::MonoTime FetcherState::throttled_until(base::MonoTime now) {
+  const base::MonoTime due = throttle_turn_.due(set_.quotas()->follower.ready_at());
+  base::count_delay(base::Limit::kFollowerReplicationThrottle, throttle_turn_.take_delay(now));
+  return due;
 }
 
 void FetcherState::truncate(Partition& partition, Followed& followed, const Answer& answer,

@@ -30,6 +30,7 @@
 #include "broker/replication/follower_session.h"
 #include "broker/replication/gap_guard.h"
 #include "broker/replication/log_refetch.h"
+#include "broker/replication/quota_turn.h"
 #include "broker/replication/response_slices.h"
 #include "broker/replication/tiered_restart.h"
 #include "broker/replication/types.h"
@@ -78,6 +79,7 @@ class FetcherState {
     std::uint32_t refetch_failures = 0;  // In a row.
 
     FollowerPosition position(const Partition& partition) const;
+    bool keeps_up(base::MonoTime now) const;
     FetchClass fetch_class(const Partition& partition, base::MonoTime now) const;
     bool is_waiting_for_refetch() const { return refetch_from || (refetch && !refetch->wants_records()); }
   };
@@ -96,7 +98,7 @@ class FetcherState {
   std::size_t size() const { return followed_.size(); }
 
   // When a request can be made; MonoTime::max() when only an event can change that.
-  base::MonoTime due(base::MonoTime now) const;
+  base::MonoTime due(base::MonoTime now);
   // nullopt when no partition is ready.
   std::optional<kafka::FetchRequest> make_request(kafka::BrokerEpoch epoch, base::MonoTime now,
                                                   std::int64_t wall_ms);
@@ -129,13 +131,14 @@ class FetcherState {
 
   // Null unless it is here and follows in the epoch that `followed` is about.
   Partition* follower(const PartitionKey& key, const Followed& followed) const;
-  // KIP-73: nullopt when it may be fetched at once; a replica that has caught up always may.
-  std::optional<base::MonoTime> throttled_until(const Partition& partition, const Followed& followed) const;
+  // A replica that is in the ISR or about to join it is never throttled, because producers wait for it.
+  bool is_throttled(const Partition& partition, const Followed& followed, base::MonoTime now) const;
+  // Returns when the throttled partitions may be fetched, and counts the time that they have waited.
+  base::MonoTime throttled_until(base::MonoTime now);
   // Brings the session up to date for one partition. Returns false if the next request must do so again.
   bool examine(const PartitionKey& key, base::MonoTime now, base::Duration& wait_max);
   // Returns whether the partition may be fetched now. If it may be soon, this lowers `wait_max`.
-  bool is_ready(const Partition& partition, Followed& followed, base::MonoTime now,
-                base::Duration& wait_max) const;
+  bool is_ready(const Partition& partition, Followed& followed, base::MonoTime now, base::Duration& wait_max);
   void take(const PartitionKey& key, const Answer& answer, std::optional<kafka::Offset> from,
             base::MonoTime now, std::int64_t wall_ms);
   void take_records(Partition& partition, Followed& followed, const Answer& answer, base::MonoTime now,
@@ -144,7 +147,8 @@ class FetcherState {
   bool check_gaps(Partition& partition, Followed& followed, const LeaderData& data, GapGuard::Time received);
   void take_refetched(Partition& partition, Followed& followed, const Answer& answer,
                       GapGuard::Time received);
-  void spend_quota(const Partition& partition, const LeaderData& data, base::MonoTime now);
+  void spend_quota(const Partition& partition, const Followed& followed, const LeaderData& data,
+                   base::MonoTime now);
   static void abandon_refetch(Followed& followed);
   static void finish_refetch(const Partition& partition, Followed& followed, base::MonoTime now);
   void truncate(Partition& partition, Followed& followed, const Answer& answer, base::MonoTime now);
@@ -167,7 +171,9 @@ class FetcherState {
   std::set<PartitionKey> unsettled_;
   base::MonoTime sweep_at_{};
   FollowerSession session_;
-  GapGuard::Time requested_;  // When the last fetch request was created.
+  QuotaTurn throttle_turn_;
+  bool requests_throttled_ = false;  // The request that is being built includes a throttled partition.
+  GapGuard::Time requested_;         // When the last fetch request was created.
   // The leader itself did not answer.
   base::MonoTime not_before_{};
   std::uint32_t failures_ = 0;

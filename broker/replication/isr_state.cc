@@ -73,18 +73,23 @@ bool IsrState::has_follower(NodeId id) const {
   return std::ranges::find(followers_, id, &Follower::id) != followers_.end();
 }
 
-bool IsrState::on_follower_fetch(const FollowerFetch& fetch, Offset leader_end_offset, base::MonoTime now) {
+bool IsrState::on_follower_fetch(const FollowerFetch& fetch, Offset leader_end_offset, base::MonoTime now,
+                                 bool is_throttled) {
   const auto known = std::ranges::find(followers_, fetch.node, &Follower::id);
   if (known == followers_.end()) return false;
   Follower& follower = *known;
   if (fetch.epoch < follower.epoch) return false;
   if (fetch.offset >= leader_end_offset) {
     follower.caught_up_at = now;
+  } else if (is_throttled && fetch.epoch != follower.epoch) {
+    // A restarted follower does not know that it had caught up, so it obeys its throttle.
+    follower.caught_up_at.reset();
   } else if (follower.fetched_at && fetch.offset >= follower.leader_end_at_fetch) {
     follower.caught_up_at =
         std::max(follower.caught_up_at.value_or(*follower.fetched_at), *follower.fetched_at);
   }
   if (!follower.fetched_at) first_fetches.add();
+  follower.is_throttled = is_throttled;
   follower.epoch = fetch.epoch;
   follower.end_offset = fetch.offset;
   follower.log_start_offset = fetch.log_start_offset;
@@ -116,6 +121,22 @@ bool IsrState::is_caught_up(const Follower& follower, Offset leader_end_offset, 
   return follower.caught_up_at && now - *follower.caught_up_at <= lag_max;
 }
 
+// The high watermark also waits for a replica that is about to join, which could otherwise never reach it.
+bool IsrState::is_awaited(const Follower& follower, std::int32_t min_insync_replicas, base::MonoTime now,
+                          base::Duration lag_max, const Peers* peers) const {
+  if (follower.is_in_sync || follower.is_joining) return true;
+  if (follower.is_throttled) lag_max = std::min(lag_max, kJoinTime);
+  return follower.caught_up_at &&
+         now - *follower.caught_up_at <= joining_lag_max(follower.id, lag_max, peers) &&
+         is_eligible(follower, min_insync_replicas, peers);
+}
+
+bool IsrState::is_awaited(NodeId id, std::int32_t min_insync_replicas, base::MonoTime now,
+                          base::Duration lag_max, const Peers* peers) const {
+  const auto known = std::ranges::find(followers_, id, &Follower::id);
+  return known != followers_.end() && is_awaited(*known, min_insync_replicas, now, lag_max, peers);
+}
+
 std::optional<Offset> IsrState::committed(Offset leader_end_offset, std::int32_t min_insync_replicas,
                                           base::MonoTime now, base::Duration lag_max,
                                           const Peers* peers) const {
@@ -123,13 +144,7 @@ std::optional<Offset> IsrState::committed(Offset leader_end_offset, std::int32_t
   Offset committed = leader_end_offset;
   for (const Follower& follower : followers_) {
     if (follower.end_offset >= committed) continue;
-    // One that is about to join: without it the high watermark could pass what it lacks while it joins, and
-    // it would never be in sync.
-    const bool counts =
-        follower.is_in_sync || follower.is_joining ||
-        (is_caught_up(follower, leader_end_offset, now, joining_lag_max(follower.id, lag_max, peers)) &&
-         is_eligible(follower, min_insync_replicas, peers));
-    if (counts) committed = follower.end_offset;
+    if (is_awaited(follower, min_insync_replicas, now, lag_max, peers)) committed = follower.end_offset;
   }
   return committed;
 }

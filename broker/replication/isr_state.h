@@ -19,6 +19,10 @@
 
 namespace penstock::replication {
 
+// A replica that has caught up has this long to join the ISR. After that it counts as bulk work again, and
+// throttles apply to it.
+inline constexpr base::Duration kJoinTime = base::seconds(5);
+
 class IsrState {
  public:
   IsrState() = default;
@@ -31,8 +35,10 @@ class IsrState {
   bool has_followers() const { return !followers_.empty(); }
   bool has_follower(kafka::NodeId id) const;
   // A follower of whom the leader has no complaint fetches: it has everything before fetch.offset. False when
-  // it is no replica, or when an older incarnation of it speaks.
-  bool on_follower_fetch(const FollowerFetch& fetch, kafka::Offset leader_end_offset, base::MonoTime now);
+  // it is no replica, or when an older incarnation of it speaks. `is_throttled` says that it is outside the
+  // ISR and listed for a replication throttle.
+  bool on_follower_fetch(const FollowerFetch& fetch, kafka::Offset leader_end_offset, base::MonoTime now,
+                         bool is_throttled = false);
 
   std::int32_t isr_size() const { return static_cast<std::int32_t>(isr_.size()); }
   // min.insync.replicas, but never more than there are replicas.
@@ -47,6 +53,9 @@ class IsrState {
   std::optional<kafka::Offset> committed(kafka::Offset leader_end_offset, std::int32_t min_insync_replicas,
                                          base::MonoTime now, base::Duration lag_max,
                                          const Peers* peers) const;
+  // Returns whether the high watermark waits for this follower.
+  bool is_awaited(kafka::NodeId id, std::int32_t min_insync_replicas, base::MonoTime now,
+                  base::Duration lag_max, const Peers* peers) const;
   const std::vector<kafka::NodeId>& isr() const { return isr_; }
 
   // --- Changes ---------------------------------------------------------------------------------------------
@@ -100,6 +109,7 @@ class IsrState {
     kafka::BrokerEpoch epoch = kafka::kNoBrokerEpoch;  // Of the incarnation that fetches.
     bool is_in_sync = false;
     bool is_joining = false;  // Proposed.
+    bool is_throttled = false;
     std::optional<base::MonoTime> caught_up_at;
     // The fetch before: who has now what the leader had then, was caught up then.
     std::optional<base::MonoTime> fetched_at;
@@ -107,6 +117,8 @@ class IsrState {
     base::MonoTime successor_until = base::MonoTime::min();
   };
 
+  bool is_awaited(const Follower& follower, std::int32_t min_insync_replicas, base::MonoTime now,
+                  base::Duration lag_max, const Peers* peers) const;
   bool is_eligible(const Follower& follower, std::int32_t min_insync_replicas, const Peers* peers) const;
   static bool is_caught_up(const Follower& follower, kafka::Offset leader_end_offset, base::MonoTime now,
                            base::Duration lag_max);

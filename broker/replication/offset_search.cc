@@ -11,6 +11,9 @@ namespace {
 
 using kafka::ErrorCode;
 
+// This is the default of request.timeout.ms. A search that queues for longer has lost its client.
+constexpr base::Duration kSearchQueueTimeMax = base::seconds(30);
+
 // Clients retry all three.
 ErrorCode remote_search_error(const base::Error& error) {
   if (error.code() == base::Errc::kTimedOut) return ErrorCode::kRequestTimedOut;
@@ -26,9 +29,12 @@ aio::Task<FoundOffset> search_local(PartitionSet& set, PartitionKey key, std::in
       return base::fail(base::Errc::kUnavailable, "local retention deleted segments during the search");
     return timestamp == kMaxTimestamp ? view.offset_of_max_timestamp() : view.offset_for_timestamp(timestamp);
   };
-  const auto found = co_await read_beside(set, key, &DiskReads::consumers, look);
+  const auto found =
+      co_await read_beside(set, key, &DiskReads::consumers, look, set.reactor().now() + kSearchQueueTimeMax);
   Partition* partition = set.find(key);
   if (partition == nullptr) co_return std::unexpected(ErrorCode::kNotLeaderOrFollower);
+  if (!found && found.error().code() == base::Errc::kTimedOut)
+    co_return std::unexpected(ErrorCode::kRequestTimedOut);
   if (!found) co_return std::unexpected(partition->read_error(found.error()));
   co_return *found;
 }

@@ -17,7 +17,7 @@
 
 #include "broker/remote/tiering_config.h"
 #include "broker/replication/isr_state.h"
-#include "broker/replication/replication_quota.h"
+#include "broker/replication/replication_throttle.h"
 #include "broker/replication/types.h"
 #include "broker/replication/wait_list.h"
 #include "broker/storage/log.h"
@@ -196,6 +196,10 @@ class Partition {
   void set_peers(PeersPtr peers, base::MonoTime now);
   bool has_follower(kafka::NodeId id) const { return isr_.has_follower(id); }
   bool is_in_sync(kafka::NodeId id) const { return isr_.is_in_sync(id); }
+  // Returns whether producers wait for this follower, because it is in the ISR or about to join it.
+  bool is_awaited(kafka::NodeId id, base::MonoTime now) const {
+    return isr_.is_awaited(id, config_.min_insync_replicas, now, config_.replica_lag_max, peers_.get());
+  }
   const IsrState& isr_state() const { return isr_; }
   // REQUIRES: the read at fetch.offset found nothing wrong with the follower's log.
   void on_follower_fetch(const FollowerFetch& fetch, base::MonoTime now);

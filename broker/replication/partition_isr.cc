@@ -35,7 +35,10 @@ bool is_decided_by_image(ErrorCode error) {
 
 void Partition::on_follower_fetch(const FollowerFetch& fetch, base::MonoTime now) {
   if (role_ != Role::kLeader) return;
-  if (!isr_.on_follower_fetch(fetch, log_->log_end_offset(), now)) return;
+  const bool is_throttled =
+      !isr_.is_in_sync(fetch.node) &&
+      (is_throttled_as_leader() || config_.follower_throttled.contains(key_.partition, fetch.node));
+  if (!isr_.on_follower_fetch(fetch, log_->log_end_offset(), now, is_throttled)) return;
   if (now >= isr_growth_at_) {
     const IsrState::JoinAt at{.high_watermark = log_->high_watermark(),
                               .epoch_start = epoch_start_offset_,

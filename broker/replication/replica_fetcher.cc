@@ -175,6 +175,8 @@ aio::Task<> ReplicaFetcher::fetch(kafka::Endpoint leader, kafka::FetchRequest re
     co_return;
   }
   const base::Errc code = response.error().code();
+  // On a link that has become slow, a response of the same size would time out indefinitely.
+  if (code == base::Errc::kTimedOut) window_.on_overload(reactor().now());
   if (code == base::Errc::kNotFound) {
     logger.debug("Replica fetcher failed to connect to broker {}: {}", parts_.leader,
                  response.error().what());

@@ -6,15 +6,21 @@
 
 namespace penstock::replication {
 
-void ReplicationQuota::spend(std::int64_t bytes, base::MonoTime now) {
+void ReplicationQuota::settle(std::int64_t spent_bytes, std::int64_t real_bytes, base::MonoTime now) {
   const std::int64_t rate = rate_.load(std::memory_order_relaxed);
-  if (bytes == 0 || rate == kNoLimit) return;
-  const auto ticks = static_cast<std::int64_t>(static_cast<double>(bytes) /
-                                               static_cast<double>(std::max<std::int64_t>(rate, 1)) *
-                                               static_cast<double>(base::Duration(base::seconds(1)).count()));
+  if (real_bytes == spent_bytes || rate == kNoLimit) return;
+  const auto ticks_of = [&](std::int64_t bytes) {
+    const double cost = static_cast<double>(bytes) / static_cast<double>(std::max<std::int64_t>(rate, 1)) *
+                        static_cast<double>(base::Duration(base::seconds(1)).count());
+    const auto cost_max = static_cast<double>((debt_max_ + kCreditMax).count());
+    return static_cast<std::int64_t>(std::clamp(cost, -cost_max, cost_max));
+  };
+  const std::int64_t ticks = ticks_of(real_bytes) - ticks_of(spent_bytes);
   const std::int64_t from = (now - kCreditMax).time_since_epoch().count();
+  const std::int64_t until = (now + debt_max_).time_since_epoch().count();
   std::int64_t paid = paid_until_.load(std::memory_order_relaxed);
-  while (!paid_until_.compare_exchange_weak(paid, std::max(paid, from) + ticks, std::memory_order_relaxed)) {
+  while (!paid_until_.compare_exchange_weak(paid, std::min(std::max(paid, from) + ticks, until),
+                                            std::memory_order_relaxed)) {
   }
 }
 

@@ -1,11 +1,11 @@
-// The rate at which replicas that are marked as throttled may be copied, so that moving them leaves room for
-// clients (KIP-73). One for what this broker's leaders send, one for what its followers fetch.
+// A rate in bytes per second, for the replication throttles and the quotas of tiered storage.
 //
-// Bytes are spent in advance: a copy may go over the rate by one answer, then it waits until time has caught
-// up.
+// Bytes are spent in advance: a transfer may exceed the rate by one response, and then waits until time has
+// caught up.
 //
-// Threads: any; lock-free. Untouched by replicas that are not throttled.
-// Source:  KIP-73, Kafka's ReplicationQuotaManager, which averages over ten seconds.
+// Threads: any; lock-free.
+// Bounds:  Debt beyond `debt_max` is forgiven.
+// Source:  Kafka's ReplicationQuotaManager, which forgets bytes after ten to eleven seconds.
 #pragma once
 
 #include <algorithm>
@@ -27,15 +27,20 @@ class ReplicationQuota {
   static constexpr std::int64_t kNoLimit = std::numeric_limits<std::int64_t>::max();
   // A copy keeps this much unused time, so that its round trips do not lower its rate.
   static constexpr base::Duration kCreditMax = base::milliseconds(20);
+  static constexpr base::Duration kDebtMax = base::seconds(10);
 
-  // Another rate forgives what is owed: at a low one, a single answer may have cost hours.
+  ReplicationQuota() = default;
+  explicit ReplicationQuota(base::Duration debt_max) : debt_max_(debt_max) {}
+
+  std::int64_t rate() const { return rate_.load(std::memory_order_relaxed); }
+  // A different rate forgives the debt, so that it takes effect at once.
   void set_rate(std::int64_t bytes_per_second) {
     if (rate_.exchange(bytes_per_second, std::memory_order_relaxed) != bytes_per_second)
       paid_until_.store(std::numeric_limits<std::int64_t>::min(), std::memory_order_relaxed);
   }
-  void spend(std::int64_t bytes, base::MonoTime now);
-  // Takes back bytes that were spent, but not sent.
-  void refund(std::int64_t bytes, base::MonoTime now) { spend(-bytes, now); }
+  void spend(std::int64_t bytes, base::MonoTime now) { settle(0, bytes, now); }
+  // Replaces bytes that were spent in advance with those that were really transferred.
+  void settle(std::int64_t spent_bytes, std::int64_t real_bytes, base::MonoTime now);
   bool is_spent(base::MonoTime now) const { return ready_at() > now; }
   // Long ago when nothing is spent.
   base::MonoTime ready_at() const {
@@ -44,13 +49,9 @@ class ReplicationQuota {
   }
 
  private:
+  const base::Duration debt_max_ = kDebtMax;
   std::atomic<std::int64_t> rate_ = kNoLimit;
   std::atomic<std::int64_t> paid_until_ = std::numeric_limits<std::int64_t>::min();  // In ticks of MonoTime.
-};
-
-struct ReplicationQuotas {
-  ReplicationQuota leader;
-  ReplicationQuota follower;
 };
 
 // leader.replication.throttled.replicas and the follower's: "*" or a list of partition:broker.

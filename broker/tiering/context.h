@@ -27,7 +27,8 @@ using replication::PartitionKey;
 struct TieringLimits {
   replication::ReadPlaces uploads{4};
   replication::ReadPlaces deletions{4};
-  replication::ReplicationQuota copy_quota;
+  // An upload spends a whole segment at once, and only other uploads wait for that debt.
+  replication::ReplicationQuota copy_quota{std::chrono::hours(24)};
   replication::ReplicationQuota fetch_quota;
 };
 

@@ -27,19 +27,29 @@ std::size_t fitting_bytes(base::ByteSpan records, const storage::ReadRequest& re
 
 }  // namespace
 
+PendingReads::PendingReads(TieringContext& context, RemoteReader& reader, aio::Gate& gate,
+                           std::size_t reads_max, std::int64_t read_bytes_max)
+    : context_(context),
+      reader_(reader),
+      gate_(gate),
+      reads_max_(reads_max),
+      read_bytes_max_(read_bytes_max),
+      queue_(context.reactor(), gate, context.limits.fetch_quota,
+             {.has_free_slot =
+                  [this] { return make_room_for_read(reads_, reads_max_, context_.reactor().now()); },
+              .wake_fetches = [this](const ReadId& id) { announce(id.key); }}) {}
+
 std::optional<PendingReads::Outcome> PendingReads::poll(const Partition& partition,
                                                         const replication::RemoteRead& read) {
   if (gate_.is_closed()) return base::fail(base::Errc::kUnavailable, "the broker is shutting down");
   const ReadId id{partition.key(), read.request.from, read.request.is_committed, read.stamp.leader_epoch,
                   read.stamp.generation};
   if (!reads_.contains(id)) {
-    if (context_.limits.fetch_quota.is_spent(context_.reactor().now())) return std::nullopt;
-    if (!make_room_for_read(reads_, reads_max_, context_.reactor().now())) {
-      refused_.insert(id.key);
-      return std::nullopt;
-    }
-    reads_.emplace(id, Pending{});
-    aio::spawn(gate_, "remote read", run(id, read, partition.name()));
+    queue_.request(id, [this, id, read, name = partition.name()](bool has_waited) {
+      reads_.emplace(id, Pending{.is_awaited = has_waited});
+      aio::spawn(gate_, "remote read", run(id, read, name));
+    });
+    if (!reads_.contains(id)) return std::nullopt;
   }
   Pending& pending = reads_.at(id);
   pending.is_awaited = true;
@@ -52,18 +62,20 @@ std::optional<PendingReads::Outcome> PendingReads::poll(const Partition& partiti
     if (outcome->records.size() == 0) return storage::ReadResult{};
   }
   reads_.erase(id);
-  for (const PartitionKey& key : std::exchange(refused_, {})) announce(key);
+  queue_.start_due();
   return outcome;
 }
 
 aio::Task<> PendingReads::run(ReadId id, replication::RemoteRead read, std::string name) {
   read.request.bytes_max = std::min(read.request.bytes_max, read_bytes_max_);
   read.request.is_one_batch_required = true;
+  // Without this deposit, all waiting reads would start whenever the quota has no debt.
+  context_.limits.fetch_quota.spend(read.request.bytes_max, context_.reactor().now());
   Outcome outcome = co_await reader_.read(id.key, read);
   const base::MonoTime now = context_.reactor().now();
-  if (outcome) {
-    context_.limits.fetch_quota.spend(static_cast<std::int64_t>(outcome->records.size()), now);
-  } else if (outcome.error().code() != base::Errc::kConflict && !context_.stopping.is_cancelled()) {
+  const auto bytes = static_cast<std::int64_t>(outcome ? outcome->records.size() : 0);
+  context_.limits.fetch_quota.settle(read.request.bytes_max, bytes, now);
+  if (!outcome && outcome.error().code() != base::Errc::kConflict && !context_.stopping.is_cancelled()) {
     failed_reads.add();
     logger.warn("Failed to read {} at offset {} from remote storage: {}", name, id.from,
                 outcome.error().what());

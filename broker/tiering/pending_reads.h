@@ -4,15 +4,15 @@
 // Threads:  The context's reactor.
 // Lifetime: The gate is closed before destruction.
 // Bounds:   `reads_max` reads are running or waiting to be taken. Each returns `read_bytes_max`, or one
-// batch if that is larger.
+// batch if that is larger. Further reads wait in a ReadQueue.
 #pragma once
 
 #include <cstddef>
 #include <map>
 #include <optional>
-#include <set>
 
 #include "broker/tiering/context.h"
+#include "broker/tiering/read_queue.h"
 #include "broker/tiering/remote_reader.h"
 
 namespace penstock::remote {
@@ -22,12 +22,7 @@ class PendingReads {
   using Outcome = base::Result<storage::ReadResult>;
 
   PendingReads(TieringContext& context, RemoteReader& reader, aio::Gate& gate, std::size_t reads_max,
-               std::int64_t read_bytes_max)
-      : context_(context),
-        reader_(reader),
-        gate_(gate),
-        reads_max_(reads_max),
-        read_bytes_max_(read_bytes_max) {}
+               std::int64_t read_bytes_max);
 
   // See RemoteTier::poll_read().
   std::optional<Outcome> poll(const Partition& partition, const replication::RemoteRead& read);
@@ -57,8 +52,7 @@ class PendingReads {
   const std::size_t reads_max_;
   const std::int64_t read_bytes_max_;
   std::map<ReadId, Pending> reads_;
-  // A read of these partitions could not start. They are announced when another read is taken.
-  std::set<PartitionKey> refused_;
+  ReadQueue<ReadId> queue_;
 };
 
 }  // namespace penstock::remote

@@ -13,6 +13,6 @@ penstock_test(faults.transactions LABEL integration
 foreach(fault ${faults})
   penstock_test(faults.${fault} LABEL integration COMMAND ${run} --fault ${fault} --episodes ${episodes} --writers java)
 endforeach()
-foreach(group Disks Freezes Cuts)
+foreach(group Disks Freezes Cuts Throttles)
   penstock_test(faults.outages.${group} LABEL integration COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/outages_test.py ${group})
 endforeach()

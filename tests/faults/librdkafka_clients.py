@@ -25,6 +25,24 @@ def create_topic(bootstrap, name, brokers, configs):
     admin.create_topics([topic])[name].result()
 
 
+def set_broker_configs(bootstrap, broker, configs):
+    admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": bootstrap}, logger=QUIET)
+    operation = confluent_kafka.admin.AlterConfigOpType.SET
+    entries = [confluent_kafka.admin.ConfigEntry(name, value, incremental_operation=operation) for name, value in configs.items()]
+    resource = confluent_kafka.admin.ConfigResource("broker", str(broker), incremental_configs=entries)
+    admin.incremental_alter_configs([resource])[resource].result()
+
+
+def write_megabytes(bootstrap, topic, megabytes):
+    """Returns when all records are acknowledged with acks=all."""
+    errors = []
+    producer = confluent_kafka.Producer({"bootstrap.servers": bootstrap}, logger=QUIET)
+    for index in range(megabytes * 10):
+        producer.produce(topic, bytes(100_000), partition=index % PARTITIONS, on_delivery=lambda error, _: errors.append(error))
+    if producer.flush(120) > 0 or any(errors):
+        raise AssertionError(f"Failed to write {megabytes} MB to {topic}: {next(filter(None, errors), 'timed out')}")
+
+
 class Client:
     def __init__(self, topic, settings):
         self.topic, self.settings = topic, settings

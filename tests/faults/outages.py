@@ -23,7 +23,7 @@ import kafka_wire  # noqa: E402
 import safety  # noqa: E402
 from catalogue.gray_failures import stopped  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from librdkafka_clients import PARTITIONS, Consumer, Producer, create_topic  # noqa: E402
+from librdkafka_clients import PARTITIONS, Consumer, Producer, create_topic, set_broker_configs, write_megabytes  # noqa: E402
 from network import Network  # noqa: E402
 from penstock import metrics, wait_until  # noqa: E402
 from slow_disk import SlowDisk  # noqa: E402
@@ -273,6 +273,28 @@ def hung_store_directory(site):
         site.check_no_demotion("its disk")
         site.check(not has_uploaded(0), "the upload of broker 1 hangs")
     site.expect(lambda: has_uploaded(0), "broker 1 uploads")
+
+
+@case()
+def leftover_throttle(site):
+    """A job writes 300 times a leftover replication throttle's rate, and then a broker restarts cleanly."""
+    rate, idle_seconds = (1_000_000, 15) if site.arguments.benchmark else (100_000, 0)
+    throttled = {f"{side}.replication.throttled.replicas": "*" for side in ("leader", "follower")}
+    site.start("idempotent", configs=throttled)
+    bootstrap = site.cluster.bootstrap
+    for node_id in BROKERS:
+        set_broker_configs(bootstrap, node_id, {f"{side}.replication.throttled.rate": str(rate) for side in ("leader", "follower")})
+    create_topic(bootstrap, "job", BROKERS, throttled)
+    write_megabytes(bootstrap, "job", 300 * rate // 1_000_000)
+    site.expect_progress(after_seconds=idle_seconds)
+    begin = time.monotonic()
+    site.nodes[3].stop()
+    site.nodes[3].start(wait=False)
+    site.expect_in_sync()
+    site.results.append(f"the wait for a whole ISR ended after {time.monotonic() - begin:.1f} s")
+    site.expect_progress(after_seconds=1)
+    site.results.append(f"idempotent waited {site.clients['idempotent'].longest_wait(begin, time.monotonic()):.1f} s")
+    site.verify()
 
 
 def run_case(name, arguments):

@@ -31,6 +31,11 @@ class Disks(unittest.TestCase):
         run("hung-store-directory")
 
 
+class Throttles(unittest.TestCase):
+    def test_leftover_throttle(self):
+        run("leftover-throttle")
+
+
 class Freezes(unittest.TestCase):
     def test_silent_leader(self):
         run("silent-leader")

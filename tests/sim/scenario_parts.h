@@ -45,6 +45,7 @@ Outcome run_mirror_outcomes(std::uint64_t seed);
 Outcome run_outages(std::uint64_t seed);
 Outcome run_refetch(std::uint64_t seed);
 Outcome run_rot(std::uint64_t seed);
+Outcome run_throttles(std::uint64_t seed);
 Outcome run_tiered(std::uint64_t seed);
 Outcome run_tiered_age(std::uint64_t seed);
 Outcome run_tiered_unclean(std::uint64_t seed);

@@ -165,6 +165,8 @@ const std::vector<Scenario>& scenarios() {
        run_demotions},
       {"busy", "one to five brokers with acks=1: full links, pauses, slow disks, leader changes and restarts",
        run_busy},
+      {"throttles", "three brokers: a leftover replication throttle, loads beyond its rate, and a restart",
+       run_throttles},
       {"outages",
        "three or five brokers: sequences of demotions, simultaneous power losses and network outages",
        run_outages},

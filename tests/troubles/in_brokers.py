@@ -127,6 +127,23 @@ class Replicas(Ward):
         self.wait_for_isr("orders", 2)
         self.expect_nothing()
 
+    def test_leftover_throttle_keeps_a_restarted_broker_out_of_sync(self):
+        self.start(ONE_VOTER)
+        self.create("orders", "1:2", "min.insync.replicas=1", "leader.replication.throttled.replicas=*",
+                    "follower.replication.throttled.replicas=*")
+        batch = records(1, 100_000)
+        for side, entity, subject in ("leader", "--entity-default", "broker 1"), ("follower", "--entity-name=2", "broker 2"):
+            self.tool("kafka-configs.sh", "--alter", "--entity-type=brokers", entity, "--add-config",
+                      f"{side}.replication.throttled.rate=20000")
+            self.nodes[2].stop()
+            for _ in range(50):
+                self.write("orders", 0, batch)
+            self.nodes[2].start(wait=False)  # It is not ready until it is in sync.
+            wait_until(lambda: len(ask(self.node, "Metadata", 4, Topics=[])["Brokers"]) == 3, SECONDS, "broker 2 is unfenced")
+            self.mend(self.expect("ReplicaRecoveryThrottled", subject, "PartitionsUnderReplicated"))
+            self.wait_for_isr("orders", 1, 2)
+        self.expect_nothing()
+
     def test_reassignment_to_a_broker_that_is_gone(self):
         self.start(ONE_VOTER)
         self.create("orders", "1")

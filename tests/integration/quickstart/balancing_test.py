@@ -76,7 +76,13 @@ class BalancingTest(LocalClusterTest):
     def test_a_throttle_that_is_too_low_stalls_until_it_is_raised(self) -> None:
         records = self.fill(8)
         self.change(4, "bytesPerSecond: 1Ki")
-        self.wait_for(450, state="Stalled", reason="NotCatchingUp")
+
+        def write_and_check() -> bool:
+            """Any throttle admits a batch every 10 seconds, so only further writes keep the lag from falling."""
+            nonlocal records
+            records += self.fill(1)
+            return {"state": "Stalled", "reason": "NotCatchingUp"}.items() <= self.balancing().items()
+        wait_until(write_and_check, 450, lambda: f"balancing stalls: {self.balancing()}", interval=8)
         self.assertTrue(self.is_ready())
         self.change(4, "bytesPerSecond: 100Mi")
         self.check_balanced(range(4), records)

@@ -8,7 +8,7 @@ import unittest
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from console import Console, ask  # noqa: E402
 from local_cluster import LocalClusterTest  # noqa: E402
-from penstock import BIN, run, wait_until  # noqa: E402
+from penstock import BIN, kcat, run, wait_until  # noqa: E402
 
 
 class ManagedCluster(LocalClusterTest):
@@ -27,7 +27,9 @@ class ManagedCluster(LocalClusterTest):
 
     def test_the_commands_preview_and_follow_the_operator(self):
         self.penstock("topics", "create", "orders", "-p", 4, "-r", 1)
-        self.penstock("produce", "orders", "-K", ":", input_text="".join(f"{key}:{'x' * 1000}\n" for key in range(16_000)))
+        # The batches are small, because any throttle admits one every 10 seconds.
+        kcat(self, "-P", "-t", "orders", "-K:", "-X", "batch.size=20000",
+             input_text="".join(f"{key}:{'x' * 1000}\n" for key in range(16_000)))
         self.write(self.cluster_file, self.manifest('{mode: "Off"}'))
         wait_until(lambda: len(self.brokers()) == 2 and self.is_ready(), 120, "the second broker is ready")
 

@@ -55,5 +55,32 @@ TEST(NodeQueue, SpreadsBrokersOverReactorsAndResumesOnTheCallers) {
   EXPECT_EQ(answers, (std::vector{1, 2, -1}));
 }
 
+TEST(NodeQueue, ABacklogDrainsAtCapacityAndDelaysNoOtherBroker) {
+  using Queue = NodeQueue<int, int>;
+  for (const int overload : {2, 10}) {
+    aio::SimScheduler scheduler(1);
+    aio::SimReactor reactor(scheduler);
+    Queue queue({&reactor}, -1,
+                [&](aio::Reactor&, kafka::NodeId, std::vector<int> items) -> aio::Task<Queue::Answers> {
+                  std::ignore = co_await aio::sleep_for(reactor, base::seconds(1));
+                  co_return items;
+                });
+    std::map<int, int> responses;
+    const auto ask = [&](int node) -> aio::Task<> {
+      const int response = co_await queue.ask(reactor, kafka::NodeId(node), node);
+      ++responses[response];
+    };
+    const int count = overload * static_cast<int>(Queue::kInFlightMax * Queue::kItemsMax);
+    reactor.post([&] {
+      for (int i = 0; i < count; ++i) aio::start_detached(ask(2));
+      aio::start_detached(ask(3));
+    });
+    scheduler.run_for(base::milliseconds(1500));
+    EXPECT_EQ(responses[3], 1);
+    scheduler.run_for(base::seconds(overload));
+    EXPECT_EQ(responses[2], count);
+  }
+}
+
 }  // namespace
 }  // namespace penstock::peers::node_queue_test

@@ -271,5 +271,18 @@ TEST_F(BesideTest, RetentionAndDeletionsHoldUpNobody) {
   EXPECT_EQ(partition.log_start_offset(), Offset(20));
 }
 
+TEST_F(BesideTest, ASearchByTimeLeavesTheQueueWhenItsClientHasTimedOut) {
+  host(1, 1);
+  fill(30);
+  ReadPlaces& places = manager_->disk_reads().consumers;
+  places.set_max(1);
+  EXPECT_TRUE(run(places.enter(home_), seconds(1)));
+  Running<OffsetAnswer> search(home_, offset_at(kWallMs + 17));
+  scheduler_.run_for(seconds(31));
+  places.leave();
+  scheduler_.run_for(seconds(1));
+  EXPECT_EQ(search.value().error, ErrorCode::kRequestTimedOut);
+}
+
 }  // namespace
 }  // namespace penstock::replication::beside_test

@@ -511,5 +511,22 @@ TEST_F(FetcherStateTest, OutOfRangeAsksWhereTheLeadersLogIs) {
   EXPECT_EQ(request_->topics[0].partitions[0].log_start_offset, 40);
 }
 
+TEST_F(FetcherStateTest, OnlyAReplicaOutsideTheIsrWaitsForTheThrottle) {
+  ReplicationQuotas quotas;
+  quotas.follower.set_rate(1000);
+  quotas.follower.spend(ReplicationThrottle::Traffic::kCatchUp, 10'000, now_);
+  set_.set_quotas(&quotas);
+  PartitionConfig config;
+  config.follower_throttled.is_all = true;
+  for (const int index : {0, 1}) partition(index).set_config(config);
+  follow(0, 4);
+  leave_isr(1);
+  EXPECT_EQ(ask(), std::vector{0});
+  respond({});
+  now_ += seconds(10);
+  EXPECT_EQ(ask(), std::vector{1});
+  set_.set_quotas(nullptr);
+}
+
 }  // namespace
 }  // namespace penstock::replication::fetcher_state_test

@@ -278,5 +278,26 @@ TEST_F(IsrTest, TheNearestReplicaThatHasTheOffsetIsPreferred) {
   EXPECT_EQ(partition_->preferred_reader("", Offset(1)), kafka::kNoNode);
 }
 
+TEST_F(IsrTest, TheHighWatermarkDoesNotWaitForAReplicaThatObeysItsThrottle) {
+  PartitionConfig config{.min_insync_replicas = 2};
+  config.follower_throttled.is_all = true;
+  partition_->set_config(config);
+  lead({1, 2, 3});
+  follower(3, 0);
+  lead({1, 2}, 1, 2);
+  partition_->set_peers(peers_of({1, 2}), now_);
+  append(5);
+  follower(2, 5);
+  now_ += kJoinTime + seconds(1);
+  partition_->set_peers(peers_of({1, 2, 3}), now_);
+  follower(3, 0);
+  append(5);
+  follower(2, 10);
+  EXPECT_EQ(committed(), 10);
+  EXPECT_FALSE(partition_->is_awaited(NodeId(3), now_));
+  follower(3, 5);
+  EXPECT_TRUE(partition_->is_awaited(NodeId(3), now_)) << "it has all that the leader had at its last fetch";
+}
+
 }  // namespace
 }  // namespace penstock::replication::isr_test

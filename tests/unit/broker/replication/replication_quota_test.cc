@@ -24,7 +24,7 @@ TEST(ReplicationQuota, TimePaysForWhatWasCopied) {
   quota.spend(100, now);
   EXPECT_EQ(quota.ready_at(), now + milliseconds(100) - ReplicationQuota::kCreditMax)
       << "no more unused time is saved up";
-  quota.refund(100, now);
+  quota.settle(100, 0, now);
   EXPECT_FALSE(quota.is_spent(now));
   quota.spend(100, now);
   quota.set_rate(ReplicationQuota::kNoLimit);
@@ -37,7 +37,7 @@ TEST(ReplicationQuota, AHigherRateCountsAtOnce) {
   quota.set_rate(50);
   quota.spend(1 << 20, now);
   quota.set_rate(50);
-  EXPECT_TRUE(quota.is_spent(now + seconds(3600)));
+  EXPECT_TRUE(quota.is_spent(now + seconds(9)));
   quota.set_rate(50 << 20);
   EXPECT_FALSE(quota.is_spent(now));
 }

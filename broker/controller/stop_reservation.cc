@@ -5,15 +5,28 @@
 
 #include <fmt/format.h>
 
+#include "broker/metadata/broker_ids.h"
 #include "broker/metadata/min_isr.h"
 
 namespace penstock::metadata {
 namespace {
 
+// A replica that a reassignment is still copying protects no record, and resumes its copy after a restart. A
+// stop is therefore judged as if that replica did not exist.
+bool is_being_copied(const Partition& partition, std::int32_t broker) {
+  return contains(partition.adding_replicas, broker) && !contains(partition.isr, broker);
+}
+
+bool has_established_replica(const Partition& partition, kafka::NodeId broker) {
+  return partition.has_replica(broker) && !is_being_copied(partition, broker.value());
+}
+
 // So many others in sync the partition must have. With as many replicas as min.insync.replicas, no stop could
 // keep it; then all the others must be there.
 std::size_t others_needed(const Partition& partition, std::int32_t min_isr) {
-  return std::min(static_cast<std::size_t>(min_isr), partition.replicas.size() - 1);
+  const auto established = std::ranges::count_if(
+      partition.replicas, [&](std::int32_t id) { return !is_being_copied(partition, id); });
+  return std::min(static_cast<std::size_t>(min_isr), static_cast<std::size_t>(established) - 1);
 }
 
 std::optional<std::string> why_not_by_brokers(const MetadataImage& image, kafka::NodeId broker) {
@@ -44,7 +57,7 @@ std::optional<std::string> why_not_by_partitions(const MetadataImage& image, con
   image.for_each_topic([&](const Topic& topic) {
     for (std::int32_t i = 0; i < topic.partition_count() && !reason; ++i) {
       const Partition* partition = topic.partition(kafka::PartitionId(i));
-      if (partition == nullptr || !partition->has_replica(broker)) continue;
+      if (partition == nullptr || !has_established_replica(*partition, broker)) continue;
       if (!partition->is_in_isr(broker)) {
         reason = fmt::format("the replica of {}-{} on broker {} is not in sync", topic.name, i, broker);
         continue;
@@ -63,7 +76,8 @@ bool has_all_replicas_in_sync(const MetadataImage& image, kafka::NodeId broker) 
   bool are_all_in_sync = true;
   image.for_each_topic([&](const Topic& topic) {
     for (const auto& partition : topic.partitions) {
-      are_all_in_sync &= !partition || !partition->has_replica(broker) || partition->is_in_isr(broker);
+      are_all_in_sync &=
+          !partition || !has_established_replica(*partition, broker) || partition->is_in_isr(broker);
     }
   });
   return are_all_in_sync;

@@ -26,6 +26,14 @@ class StopsTest : public ControllerFixture {
     reason_ = answer.reason;
     return answer.is_granted;
   }
+  void reassign(const std::string& name, const std::vector<std::int32_t>& replicas) {
+    kafka::AlterPartitionReassignmentsRequest request;
+    request.allow_replication_factor_change = true;
+    request.topics.emplace_back().name = name;
+    request.topics.back().partitions.emplace_back().replicas = replicas;
+    apply(controller_.decide(request, at()).records);
+    ASSERT_TRUE(partition(name).is_being_reassigned());
+  }
   DeadBroker report_dead(std::int32_t broker, std::int64_t epoch) {
     auto dead = controller_.fence_dead(NodeId(broker), BrokerEpoch(epoch), now_);
     apply(dead.work.records);
@@ -82,6 +90,22 @@ TEST_F(StopsTest, PartitionsKeepTheirMinimumWhereTheyCan) {
   EXPECT_NE(reason_.find("orders-0 has 1"), std::string::npos) << reason_;
   EXPECT_FALSE(reserve(3));
   EXPECT_NE(reason_.find("orders-0 on broker 3 is not in sync"), std::string::npos) << reason_;
+}
+
+TEST_F(StopsTest, AReplicaThatIsBeingCopiedNeitherBlocksNorPermitsAStop) {
+  auto epochs = start_brokers(3);
+  create_on("orders", {1, 2}, {{"min.insync.replicas", "2"}});
+  create_on("alone", {1});
+  reassign("orders", {1, 2, 3});
+  reassign("alone", {1, 3});
+  ASSERT_TRUE(reserve(3)) << reason_;
+  beat(3, epochs[3], true);
+  restart(3, epochs);
+  ASSERT_TRUE(reserve(1)) << reason_;
+  controller_.release_stop(NodeId(1));
+  EXPECT_EQ(alter_isr("orders", {1}, epochs), ErrorCode::kNone);
+  EXPECT_FALSE(reserve(1));
+  EXPECT_FALSE(reserve(2));
 }
 
 TEST_F(StopsTest, NobodyStopsWhileAnotherIsOut) {

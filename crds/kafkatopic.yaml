@@ -55,6 +55,10 @@ spec:
       type: date
       jsonPath: .metadata.creationTimestamp
       description: Time since the resource was created.
+    - name: Progress
+      type: string
+      jsonPath: .status.reassignment.summary
+      description: Bytes copied, rate and time left of a replication factor change.
     schema:
       openAPIV3Schema:
         type: object
@@ -217,6 +221,32 @@ spec:
                     type: integer
                     format: int32
                     description: Number of partitions that have not reached the new replication factor.
+                  copiedBytes:
+                    type: integer
+                    format: int64
+                    description: Number of bytes that the new replicas have. The byte counts and rates are updated every 30 seconds, and when a partition finishes.
+                  remainingBytes:
+                    type: integer
+                    format: int64
+                    description: Number of bytes that remain to be copied.
+                  bytesPerSecond:
+                    type: integer
+                    format: int64
+                    description: Rate at which all new replicas together have received data over the last 30 seconds.
+                  requiredBytesPerSecond:
+                    type: integer
+                    format: int64
+                    description: Replication throttle at which the running copies would catch up. Present only while they do not keep up with producers.
+                  estimatedSeconds:
+                    type: integer
+                    format: int64
+                    description: Estimated time until the remaining bytes are copied. Absent until the rate is measured, and while the copies do not catch up.
+                  reason:
+                    type: string
+                    description: Why partitions wait or the change has stalled, such as WaitingForSlot. The Reassigning condition has the details.
+                  summary:
+                    type: string
+                    description: Bytes copied, rate and time left as one line of text, or the reason why the topic waits.
               conditions:
                 type: array
                 description: Conditions of the topic, one for each type.

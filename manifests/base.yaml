@@ -462,6 +462,11 @@ spec:
       type: date
       jsonPath: .metadata.creationTimestamp
       description: Time since the resource was created.
+    - name: Progress
+      type: string
+      jsonPath: .status.balancing.summary
+      priority: 1
+      description: Bytes copied, rate and time left of the partition reassignments.
     schema:
       openAPIV3Schema:
         type: object
@@ -1461,7 +1466,7 @@ spec:
                     description: Off starts no balancing moves. OnScale evens out the replicas and leaders of each topic after brokers are added or removed. Continuous does so at all times, and also relieves full disks and repairs rack placement. The value false, which is how YAML reads an unquoted Off, means Off. If omitted, the cluster keeps the default from when it was created, which is OnScale for new clusters.
                   bytesPerSecond:
                     x-kubernetes-int-or-string: true
-                    description: Replication throttle of each broker, such as 100Mi, for balancing, scale-down and replication factor changes. Defaults to 50Mi. A change also applies to running reassignments.
+                    description: Hard limit on the replication traffic of moving partitions on each broker, such as 100Mi, for balancing, scale-down and replication factor changes. If omitted, each broker may copy 50Mi on top of what producers write to those partitions. A change also applies to running reassignments.
                     x-kubernetes-validations:
                     - rule: "type(self) == int ? self >= 1024 : isQuantity(self) && quantity(self).compareTo(quantity('1Ki')) >= 0"
                       message: must be a quantity of at least 1Ki, such as 50Mi
@@ -2127,7 +2132,7 @@ spec:
                     description: Time of the failover.
               balancing:
                 type: object
-                description: State of partition balancing, and progress of the reassignments for a scale-down.
+                description: State of partition balancing, and progress of the reassignments for a scale-down or a replication factor change.
                 properties:
                   mode:
                     type: string
@@ -2137,7 +2142,7 @@ spec:
                     description: One of Off, Balanced, Waiting, Rebalancing and Stalled.
                   reason:
                     type: string
-                    description: Why the state is Waiting or Stalled, in CamelCase.
+                    description: Why the state is Waiting or Stalled, in CamelCase. In the state Rebalancing, it is ReplicationFactorChange if the moves are for that.
                   message:
                     type: string
                     maxLength: 32768
@@ -2161,7 +2166,22 @@ spec:
                   estimatedSeconds:
                     type: integer
                     format: int64
-                    description: Estimated time until the remaining bytes are copied. Present only in the state Rebalancing.
+                    description: Estimated time until the remaining bytes are copied. Absent while the moves are held up or do not catch up.
+                  copiedBytes:
+                    type: integer
+                    format: int64
+                    description: Number of bytes copied so far. After a restart of the operator, it omits the moves that had finished.
+                  bytesPerSecond:
+                    type: integer
+                    format: int64
+                    description: Rate at which all new replicas together have received data over the last 30 seconds.
+                  requiredBytesPerSecond:
+                    type: integer
+                    format: int64
+                    description: Replication throttle at which the running copies would catch up. Present only while they do not keep up with producers.
+                  summary:
+                    type: string
+                    description: Bytes copied, rate and time left as one line of text.
                   notes:
                     type: array
                     description: What the latest plan does not achieve.
@@ -3689,6 +3709,10 @@ spec:
       type: date
       jsonPath: .metadata.creationTimestamp
       description: Time since the resource was created.
+    - name: Progress
+      type: string
+      jsonPath: .status.reassignment.summary
+      description: Bytes copied, rate and time left of a replication factor change.
     schema:
       openAPIV3Schema:
         type: object
@@ -3851,6 +3875,32 @@ spec:
                     type: integer
                     format: int32
                     description: Number of partitions that have not reached the new replication factor.
+                  copiedBytes:
+                    type: integer
+                    format: int64
+                    description: Number of bytes that the new replicas have. The byte counts and rates are updated every 30 seconds, and when a partition finishes.
+                  remainingBytes:
+                    type: integer
+                    format: int64
+                    description: Number of bytes that remain to be copied.
+                  bytesPerSecond:
+                    type: integer
+                    format: int64
+                    description: Rate at which all new replicas together have received data over the last 30 seconds.
+                  requiredBytesPerSecond:
+                    type: integer
+                    format: int64
+                    description: Replication throttle at which the running copies would catch up. Present only while they do not keep up with producers.
+                  estimatedSeconds:
+                    type: integer
+                    format: int64
+                    description: Estimated time until the remaining bytes are copied. Absent until the rate is measured, and while the copies do not catch up.
+                  reason:
+                    type: string
+                    description: Why partitions wait or the change has stalled, such as WaitingForSlot. The Reassigning condition has the details.
+                  summary:
+                    type: string
+                    description: Bytes copied, rate and time left as one line of text, or the reason why the topic waits.
               conditions:
                 type: array
                 description: Conditions of the topic, one for each type.

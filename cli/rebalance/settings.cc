@@ -48,6 +48,7 @@ base::Result<reconcile::BalanceRequest> read_balance_request(const Options& opti
   reconcile::BalanceRequest request;
   if (const auto throttle = options.value("throttle")) {
     TRY_ASSIGN(request.bytes_per_second, parse_throttle(*throttle));
+    request.hard_limit_name = "--throttle";
   }
   TRY_ASSIGN(const auto moves_max, options.number("max-moves", 1, 1000));
   if (moves_max) request.moves_max = static_cast<std::size_t>(*moves_max);

@@ -20,7 +20,7 @@ namespace penstock::reconcile {
 struct BalancingOutcome {
   BalanceProgress progress;
   bool is_pending = false;
-  bool is_idle = false;  // The engine did not run, so the notes of its last plan stay.
+  bool is_idle = false;  // No balancing was planned, so the notes of the last plan stay.
 };
 
 // Returns the IDs of the brokers that the spec asks for.

@@ -5,6 +5,7 @@
 #include "operator/cluster/balancing.h"
 #include "operator/doctor/rules/words.h"
 #include "operator/kube/object/rfc3339.h"
+#include "operator/rebalance/progress_status.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -21,7 +22,7 @@ void add_balancing_figures(const BalanceProgress& progress, Json& fields) {
     fields["remainingMoves"] = progress.remaining_moves;
     fields["remainingBytes"] = progress.remaining_bytes;
   }
-  if (progress.remaining_seconds) fields["estimatedSeconds"] = *progress.remaining_seconds;
+  add_copy_figures(progress, fields);
   for (const planner::Note& note : progress.notes)
     fields["notes"].push_back(
         {{"reason", std::string(planner::to_string(note.kind))}, {"message", note.message}});
@@ -48,6 +49,11 @@ Json balancing_after_step(const ClusterContext& context, BalancingMode mode,
   return fields;
 }
 
+void erase_measured_rates(Json& fields) {
+  for (const char* name : {"estimatedSeconds", "bytesPerSecond", "requiredBytesPerSecond", "summary"})
+    fields.erase(name);
+}
+
 // An earlier step ended the reconcile.
 Json balancing_without_step(const ClusterContext& context, BalancingMode mode) {
   Json fields = stored_balancing(context);
@@ -60,7 +66,7 @@ Json balancing_without_step(const ClusterContext& context, BalancingMode mode) {
   } else if (kube::text_at(fields, "/state") == "Balanced") {
     return fields;
   }
-  fields.erase("estimatedSeconds");
+  erase_measured_rates(fields);
   fields["state"] = "Waiting";
   fields["reason"] = "ClusterNotReady";
   fields["message"] = "Waiting for the cluster to be running and reconciled; see the Ready condition";
@@ -72,7 +78,7 @@ void pause_balancing_status(const ClusterContext& context, Json& status) {
   const std::string state = kube::text_at(status, "/balancing/state");
   if (state != "Rebalancing" && state != "Stalled") return;
   Json& fields = status["balancing"];
-  fields.erase("estimatedSeconds");
+  erase_measured_rates(fields);
   fields["state"] = "Waiting";
   fields["reason"] = "ReconciliationPaused";
   fields["message"] = "No moves start while the resource is suspended or invalid. Running moves continue.";
@@ -107,13 +113,8 @@ void report_balancing(ClusterContext& context, BalancingOutcome outcome) {
   const bool was_active = state == "Rebalancing" || state == "Stalled";
   const bool is_off = resources::balancing_mode(context.cluster, context.identity) == BalancingMode::kOff;
   auto& findings = context.findings;
-  if (!progress.cancelled.empty()) {
-    const auto& [key, why] = progress.cancelled.front();
-    const std::size_t others = progress.cancelled.size() - 1;
-    findings.push_back({Severity::kWarning, "ReassignmentCancelled",
-                        fmt::format("Cancelled the reassignment of {}-{} because {}{}", key.first, key.second,
-                                    why, others > 0 ? fmt::format(", and {} more", others) : "")});
-  }
+  if (!progress.cancelled.empty())
+    findings.push_back({Severity::kWarning, "ReassignmentCancelled", cancellation_text(progress)});
   if (progress.state == BalanceState::kStalled && state != "Stalled")
     findings.push_back({Severity::kWarning, "BalancingStalled", progress.message});
   if (!is_off && progress.started_moves > 0 && !was_active) {
@@ -122,7 +123,8 @@ void report_balancing(ClusterContext& context, BalancingOutcome outcome) {
                                     diagnosis::counted(progress.remaining_moves, "partition"),
                                     diagnosis::bytes_text(progress.remaining_bytes))});
   }
-  if (!is_off && progress.state == BalanceState::kBalanced &&
+  if (!is_off && !outcome.is_idle && progress.state == BalanceState::kBalanced &&
+      kube::text_at(before, "/reason") != kFactorChangeReason &&
       (was_active || before.contains("remainingMoves"))) {
     findings.push_back({Severity::kNote, "BalancingFinished",
                         progress.notes.empty()

@@ -9,6 +9,7 @@
 #include "operator/cluster/pod_trouble.h"
 #include "operator/controller/live_objects.h"
 #include "operator/kube/object/rfc3339.h"
+#include "operator/rebalance/reassignment.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -61,10 +62,12 @@ aio::Task<CanaryResult> make_canary_lead(const ClusterContext& context, TopicAdm
   for (const auto& [topic, partitions] : layout->topics) {
     for (std::int32_t i = 0; i < std::ssize(partitions); ++i) {
       const PartitionState& one = partitions[static_cast<std::size_t>(i)];
-      if (one.leader == id && one.replicas.size() > 1)
-        co_return CanaryResult{CanaryResult::kFailing, kNeverFetched};
+      // A replica that is still being copied cannot lead, and its throttle may keep it from fetching.
+      const auto copying = without_ids(one.adding, one.isr);
+      if (has_id(copying, id) || one.replicas.size() - copying.size() < 2) continue;
+      if (one.leader == id) co_return CanaryResult{CanaryResult::kFailing, kNeverFetched};
       is_in_any_isr = is_in_any_isr || (one.leader != id && std::ranges::count(one.isr, id) > 0);
-      if (one.replicas.size() < 2 || one.replicas.front() != id || one.leader < 0) continue;
+      if (one.replicas.front() != id || one.leader < 0) continue;
       is_preferred = true;
       if (electable.empty() && std::ranges::count(one.isr, id) > 0) electable[topic] = {i};
     }

@@ -10,8 +10,6 @@ namespace {
 
 constexpr std::int64_t kCoordinatorWindowMs = 2'000;
 constexpr std::int64_t kElectionRetryMs = 10'000;
-// A move is cancelled when its destination is this many points above the planner's limit for it.
-constexpr int kDiskOvershootPercent = 5;
 constexpr double kEstimateSecondsMax = 1e9;
 
 // A clock that was set back ends the period too.
@@ -85,7 +83,7 @@ std::optional<BalanceHold> find_layout_hold(const ClusterLayout& layout, const B
     return BalanceHold{"UnderReplicated",
                        "Waiting for under-replicated partition " + lagging + " to catch up"};
   if (changing.empty()) return std::nullopt;
-  return BalanceHold{"ReplicationFactorChange",
+  return BalanceHold{kFactorChangeReason,
                      "Waiting for the replication factor change of topic " + changing + " to finish"};
 }
 
@@ -93,7 +91,10 @@ std::optional<BalanceHold> find_layout_hold(const ClusterLayout& layout, const B
 class Decider {
  public:
   Decider(const RebalanceObservation& seen, const BalanceRequest& request, RebalanceMemory& memory)
-      : seen_(seen), request_(request), memory_(memory) {}
+      : seen_(seen),
+        request_(request),
+        memory_(memory),
+        supervision_(seen, request, memory.watch, decision_) {}
 
   RebalanceDecision run() && {
     advance_memory();
@@ -115,18 +116,13 @@ class Decider {
 
   void advance_memory() {
     const std::int64_t now_ms = seen_.now_ms;
-    memory_.watch.observe(seen_.layout, seen_.sizes, request_.bytes_per_second, now_ms);
+    memory_.factor_changes.expire(now_ms);
     std::erase_if(memory_.elections, [now_ms](const auto& entry) {
       return has_elapsed(entry.second.at_ms, kElectionRetryMs, now_ms);
     });
     if (has_elapsed(memory_.coordinator_window_start_ms, kCoordinatorWindowMs, now_ms)) {
       memory_.coordinator_window_start_ms = now_ms;
       memory_.coordinator_changes = 0;
-    }
-    if (!request_.hold || !request_.hold->needs_idle_brokers) {
-      memory_.idle_needed_since_ms.reset();
-    } else if (!memory_.idle_needed_since_ms) {
-      memory_.idle_needed_since_ms = now_ms;
     }
   }
 
@@ -142,57 +138,17 @@ class Decider {
       hold_ = find_layout_hold(seen_.layout, request_);
   }
 
-  // Returns an empty string if the move may continue.
-  std::string why_cancel(const PartitionState& partition, const WatchedMove& move) const {
-    if (move.unavailable_broker >= 0 && seen_.now_ms - move.unavailable_since_ms >= kCancelGraceMs)
-      return fmt::format("destination broker {} is unavailable", move.unavailable_broker);
-    const bool is_drain = has_any_of(partition.removing, request_.leaving);
-    const int limit_percent = kDiskOvershootPercent + (is_drain ? request_.goals.required_disk_limit_percent
-                                                                : request_.goals.disk_limit_percent);
-    for (const std::int32_t id : partition.adding) {
-      if (request_.leaving.contains(id)) return fmt::format("destination broker {} is being removed", id);
-      const auto disk = seen_.sizes.disks.find(id);
-      if (disk == seen_.sizes.disks.end() || disk->second.total_bytes <= 0) continue;
-      if (static_cast<double>(disk->second.used_bytes()) * 100 >
-          static_cast<double>(disk->second.capacity_bytes()) * limit_percent)
-        return fmt::format("the volume of destination broker {} is more than {}% full", id, limit_percent);
-    }
-    const auto& since_ms = memory_.idle_needed_since_ms;
-    if (!is_drain && since_ms && seen_.now_ms - *since_ms >= kCancelGraceMs)
-      return "it prevents a restart of its destination broker";
-    return {};
-  }
-
   void review_running(const PartitionKey& key, const WatchedMove& move) {
+    if (!supervision_.review(key)) return;
     const PartitionState& partition = partition_of(key);
-    BalanceProgress& progress = decision_.progress;
-    // change_factor() supervises the changes that it starts.
-    if (!is_changing_factor(partition) && (move.was_started_here || seen_.proven.contains(key))) {
-      if (std::string why = can_cancel_move(partition) ? why_cancel(partition, move) : ""; !why.empty()) {
-        progress.cancelled.push_back({key, std::move(why)});
-        return;
-      }
-      decision_.own.insert(key);
-    }
-    ++progress.running_moves;
-    add_remaining_bytes(key, partition);
-    if (move.is_stalled && stalled_++ == 0) first_stalled_ = key;
+    has_factor_moves_ = has_factor_moves_ || is_changing_factor(partition);
+    for (const std::int32_t id : without_ids(partition.adding, partition.isr))
+      bytes_.add(partition.leader, id, memory_.watch.lag_of(seen_.sizes, key, id));
     // Stalled moves that a drain does not depend on must not keep it from starting.
     if (is_draining_ && move.is_stalled && !has_any_of(partition.removing, request_.leaving)) return;
     ++slots_used_;
     for (const std::int32_t id : partition.adding) copies_.add(partition.leader, id, 1);
     coordinators_moving_ += is_internal_topic(key.first) && has_id(partition.removing, partition.leader);
-  }
-
-  void add_remaining_bytes(const PartitionKey& key, const PartitionState& partition) {
-    const auto lags = seen_.sizes.lags.find(key);
-    for (const std::int32_t id : without_ids(partition.adding, partition.isr)) {
-      const bool is_measured = lags != seen_.sizes.lags.end() && lags->second.contains(id);
-      const std::int64_t bytes =
-          is_measured ? lags->second.at(id) : seen_.sizes.size_of(key.first, key.second).value_or(0);
-      decision_.progress.remaining_bytes += bytes;
-      bytes_.add(partition.leader, id, bytes);
-    }
   }
 
   void choose_starts() {
@@ -218,7 +174,7 @@ class Decider {
       if (move.adding.empty()) continue;
       if (memory_.moved_at_ms.size() < kCooldownsMax) memory_.moved_at_ms[key] = seen_.now_ms;
       if (!partition_of(key).is_moving()) ++copies_started_;
-      memory_.watch.note_start(std::move(key), move.adding);
+      memory_.watch.note_start(std::move(key), move.adding, move.bytes);
     }
   }
 
@@ -265,24 +221,6 @@ class Decider {
                        });
   }
 
-  void describe_stalled_move() {
-    const WatchedMove& move = memory_.watch.moves().at(first_stalled_);
-    const std::string partition = fmt::format("{}-{}", first_stalled_.first, first_stalled_.second);
-    if (move.unavailable_broker >= 0) {
-      return set_state(
-          BalanceState::kStalled, "DestinationUnavailable",
-          fmt::format("The reassignment of {} cannot finish because broker {} is unavailable. Restore "
-                      "the broker, or cancel the reassignment with kafka-reassign-partitions.sh --cancel.",
-                      partition, move.unavailable_broker));
-    }
-    set_state(
-        BalanceState::kStalled, "NotCatchingUp",
-        fmt::format("The reassignment of {} has not reduced its lag for {} minutes. Raise the replication "
-                    "throttle above the write rate of the moving partitions, and check the brokers' disks "
-                    "and network.",
-                    partition, kStallWindowMs / 60'000));
-  }
-
   void describe_blocked_drain() {
     for (const planner::Note& note : seen_.plan.notes) {
       if (!is_required_goal(note.goal) || note.kind == planner::NoteKind::kFewerRacks ||
@@ -305,8 +243,10 @@ class Decider {
   void choose_state() {
     const BalanceProgress& progress = decision_.progress;
     const bool is_acting = !decision_.starts.empty() || !progress.cancelled.empty() || has_elections_;
-    if (!is_acting && stalled_ > 0 && stalled_ == progress.running_moves) return describe_stalled_move();
+    if (!is_acting && supervision_.is_stalled()) return supervision_.report_stall();
     if (hold_) return set_state(BalanceState::kWaiting, hold_->reason, hold_->message);
+    if (!is_acting && !is_draining_ && (has_factor_moves_ || backlog_.moves > 0))
+      return set_state(BalanceState::kRebalancing, kFactorChangeReason);
     if (is_acting || progress.running_moves > 0) return set_state(BalanceState::kRebalancing);
     if (is_draining_) return describe_blocked_drain();
     if (seen_.plan.moves.empty()) return set_state(BalanceState::kBalanced);
@@ -317,16 +257,27 @@ class Decider {
   }
 
   void describe_progress() {
+    for (const auto& [topic, change] : memory_.factor_changes.entries()) {
+      if (has_factor_moves_ || !change.is_blocked)
+        backlog_.add(seen_.layout, seen_.sizes, topic, change.factor);
+    }
     choose_state();
+    supervision_.report_low_limit();
     BalanceProgress& progress = decision_.progress;
     progress.started_moves = std::ssize(decision_.starts);
-    progress.remaining_moves =
-        progress.running_moves + std::ssize(progress.cancelled) + std::ssize(seen_.plan.moves);
+    progress.remaining_moves = progress.running_moves + std::ssize(progress.cancelled) +
+                               std::ssize(seen_.plan.moves) + backlog_.moves;
     progress.running_moves += copies_started_;
     progress.own_moves = std::ssize(decision_.own) + copies_started_;
-    progress.remaining_bytes += seen_.plan.totals.bytes;
+    progress.remaining_bytes += seen_.plan.totals.bytes + backlog_.bytes;
     progress.notes = seen_.plan.notes;
-    if (progress.state != BalanceState::kRebalancing) return memory_.watch.reset_measurement();
+    if (progress.remaining_moves > 0 && !seen_.sizes.partitions.empty()) {
+      progress.copied_bytes = memory_.watch.copied_bytes();
+      if (progress.running_moves > 0) progress.bytes_per_second = memory_.watch.copy_rate();
+    }
+    const bool is_advancing =
+        progress.state == BalanceState::kRebalancing || progress.reason == kFactorChangeReason;
+    if (!is_advancing || progress.required_bytes_per_second) return memory_.watch.reset_measurement();
     bytes_.add_bytes(seen_.plan);
     std::int64_t seconds = bytes_.seconds_at(request_.bytes_per_second);
     // Writes to the moving partitions, and slow disks or networks, make the copying slower than the throttle.
@@ -341,6 +292,9 @@ class Decider {
   const BalanceRequest& request_;
   RebalanceMemory& memory_;
   RebalanceDecision decision_;
+  Supervision supervision_;
+  FactorBacklog backlog_;
+  bool has_factor_moves_ = false;
   bool is_draining_ = false;  // Required moves remain, so only they start.
   std::optional<BalanceHold> hold_;
   std::size_t slots_used_ = 0;
@@ -349,8 +303,6 @@ class Decider {
   BrokerTraffic bytes_;
   std::set<PartitionKey> started_;
   std::int64_t copies_started_ = 0;
-  std::int64_t stalled_ = 0;
-  PartitionKey first_stalled_;
   bool has_elections_ = false;
 };
 

@@ -11,14 +11,11 @@
 #include <set>
 #include <vector>
 
-#include "operator/rebalance/move_watch.h"
-#include "operator/rebalance/progress.h"
-#include "operator/rebalance/snapshot.h"
+#include "operator/rebalance/factor_queue.h"
+#include "operator/rebalance/supervision.h"
 
 namespace penstock::reconcile {
 
-// A restart is shorter than this, so it does not discard what a move has copied.
-inline constexpr std::int64_t kCancelGraceMs = 120'000;
 // A partition that has moved is not moved again for its size during this time.
 inline constexpr std::int64_t kCooldownMs = 3'600'000;
 inline constexpr std::size_t kCooldownsMax = 10'000;
@@ -38,29 +35,14 @@ struct RebalanceMemory {
   };
 
   MoveWatch watch;
+  FactorQueue factor_changes;
   std::map<PartitionKey, std::int64_t> moved_at_ms;
   std::map<PartitionKey, Election> elections;
-  std::optional<std::int64_t> idle_needed_since_ms;  // See BalanceHold::needs_idle_brokers.
   std::int64_t coordinator_window_start_ms = 0;
   std::size_t coordinator_changes = 0;
 
   // Returns the partitions that have moved recently, and forgets the others.
   std::set<PartitionKey> cooling_down(std::int64_t now_ms);
-};
-
-struct RebalanceObservation {
-  const ClusterLayout& layout;
-  const ClusterSizes& sizes;
-  const planner::Plan& plan;             // It was made from the layout and the sizes.
-  const std::set<PartitionKey>& proven;  // This is the result of find_own_moves().
-  std::int64_t now_ms = 0;
-};
-
-struct RebalanceDecision {
-  std::vector<PartitionMove> starts;
-  std::vector<PartitionKey> elections;
-  std::set<PartitionKey> own;  // These moves of Penstock keep running.
-  BalanceProgress progress;    // Its member `cancelled` lists the moves to cancel.
 };
 
 RebalanceDecision decide_rebalance(const RebalanceObservation& seen, const BalanceRequest& request,

@@ -1,11 +1,11 @@
-// Keeps the reconcile of a KafkaCluster from removing a throttle, and the min.insync.replicas that goes with
-// it, just before a KafkaTopic's move starts, and the other way around. KafkaTopics share the lock, because
-// each changes only its own topic.
+// Lets one reconcile at a time read a cluster's layout and act on it. Otherwise two topics could take the
+// same slot, or the KafkaCluster could remove a throttle, and the min.insync.replicas that goes with it, just
+// before a KafkaTopic's move starts.
 //
-// Threads: one reactor. Lifetime: It outlives its guards. Bounds: Only the cluster's one reconcile ever
-// waits.
+// Threads: one reactor. Lifetime: It outlives its guards. Bounds: There is one waiter per running reconcile.
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <utility>
 
@@ -18,24 +18,30 @@ class MoveLock {
  public:
   using Guard = std::unique_ptr<MoveLock, void (*)(MoveLock*)>;
 
-  // Returns a null guard while the cluster holds the lock or waits for it.
-  Guard try_lock_for_topic() {
-    if (!is_for_cluster_) ++topics_;
-    return {is_for_cluster_ ? nullptr : this, [](MoveLock* lock) {
-              if (--lock->topics_ == 0) std::exchange(lock->released_, {}).set(true);
-            }};
-  }
-
-  aio::Task<Guard> lock_for_cluster() {
-    is_for_cluster_ = true;
-    if (topics_ > 0) co_await released_.wait();
-    co_return Guard(this, [](MoveLock* lock) { lock->is_for_cluster_ = false; });
-  }
+  // Topics get the lock in the order of their calls, and the cluster gets it before any waiting topic.
+  aio::Task<Guard> lock_for_topic() { return lock(false); }
+  aio::Task<Guard> lock_for_cluster() { return lock(true); }
 
  private:
-  int topics_ = 0;
-  bool is_for_cluster_ = false;
-  aio::Completion<bool> released_;
+  aio::Task<Guard> lock(bool goes_first) {
+    if (std::exchange(is_held_, true)) {
+      const aio::Completion<bool> turn;
+      waiters_.insert(goes_first ? waiters_.begin() : waiters_.end(), turn);
+      co_await turn.wait();
+    }
+    co_return Guard(this, [](MoveLock* held) { held->unlock(); });
+  }
+
+  void unlock() {
+    is_held_ = !waiters_.empty();
+    if (!is_held_) return;
+    const aio::Completion<bool> next = std::move(waiters_.front());
+    waiters_.pop_front();
+    next.set(true);
+  }
+
+  bool is_held_ = false;
+  std::deque<aio::Completion<bool>> waiters_;
 };
 
 }  // namespace penstock::reconcile

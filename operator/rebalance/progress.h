@@ -21,15 +21,16 @@ namespace penstock::reconcile {
 struct BalanceHold {
   std::string reason;  // It is in CamelCase, such as RollingRestart.
   std::string message;
-  // The controller does not let the destination of a running move stop. If this is set, the engine cancels
-  // its own balancing moves that have not finished after a grace period.
-  bool needs_idle_brokers = false;
 };
 
 struct BalanceRequest {
   planner::Options goals = planner::Options::on_scale();
-  std::int64_t bytes_per_second = kMoveBytesPerSecond;  // The throttle of each broker, in each direction.
-  std::size_t moves_max = kMovesMax;                    // The limit includes the moves of other tools.
+  // Each broker may copy this much in each direction, on top of the writes to the moving partitions.
+  std::int64_t bytes_per_second = kMoveBytesPerSecond;
+  // If the user has set the rate, this names the setting. The rate is then a hard limit that includes the
+  // writes.
+  std::string hard_limit_name{};
+  std::size_t moves_max = kMovesMax;  // The limit includes the moves of other tools.
   // These topics move only to drain a broker. A trailing '*' matches any suffix.
   std::vector<std::string> excluded_topics{};
   // These brokers are drained first. A drain ignores holds, and its brokers may be fenced.
@@ -40,6 +41,15 @@ struct BalanceRequest {
   std::optional<BalanceHold> hold{};                          // The engine adds the holds that Kafka shows.
   bool elects_leaders = true;
 };
+
+struct FactorChange {
+  std::string topic;
+  std::optional<std::int32_t> factor{};  // Without a factor, the running moves finish and no other starts.
+  bool is_paused = false;                // Too few brokers are available, so no move starts.
+};
+
+// This reason marks the progress of a cluster while a replication factor changes.
+inline constexpr const char* kFactorChangeReason = "ReplicationFactorChange";
 
 enum class BalanceState : std::uint8_t {
   kBalanced,     // Nothing is running, and no move would improve the placement.
@@ -58,15 +68,19 @@ struct CancelledMove {
 
 struct BalanceProgress {
   BalanceState state = BalanceState::kBalanced;
-  // These explain the states kWaiting and kStalled, and are empty otherwise.
+  // These explain the states kWaiting and kStalled, or what slows the state kRebalancing down.
   std::string reason{};
   std::string message{};
   std::int64_t running_moves = 0;    // This counts all reassignments in the cluster.
   std::int64_t own_moves = 0;        // This counts the running moves that provably are Penstock's.
   std::int64_t remaining_moves = 0;  // This counts running and planned moves.
   std::int64_t remaining_bytes = 0;  // Replicas of unknown size count as empty.
-  std::optional<std::int64_t> remaining_seconds{};  // It is set only in the state kRebalancing.
-  std::vector<planner::Note> notes{};               // They say what the plan does not achieve.
+  std::optional<std::int64_t> remaining_seconds{};  // It is unset while the moves are not expected to finish.
+  std::optional<std::int64_t> copied_bytes{};       // It is unset if the sizes are unknown.
+  std::optional<std::int64_t> bytes_per_second{};   // All new replicas together receive this much.
+  // If the copies do not catch up with the writes, this is a throttle at which they would.
+  std::optional<std::int64_t> required_bytes_per_second{};
+  std::vector<planner::Note> notes{};  // They say what the plan does not achieve.
   // These describe what the latest step did.
   std::int64_t started_moves = 0;
   std::vector<CancelledMove> cancelled{};

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "operator/rebalance/decision.h"
+#include "operator/rebalance/factor_change.h"
 #include "operator/rebalance/logger.h"
 #include "operator/rebalance/snapshot.h"
 #include "operator/rebalance/throttle.h"
@@ -34,6 +35,14 @@ std::set<PartitionKey> moving_partitions(const ClusterLayout& layout) {
   return keys;
 }
 
+std::set<std::string> topics_in(const RebalanceDecision& decision) {
+  std::set<std::string> topics;
+  for (const CancelledMove& move : decision.progress.cancelled) topics.insert(move.partition.first);
+  for (const PartitionKey& key : decision.own) topics.insert(key.first);
+  for (const PartitionMove& move : decision.starts) topics.insert(move.topic);
+  return topics;
+}
+
 // Keeps the sizes of a cluster, and reads them again when they are old or the cluster has changed.
 class SizeCache {
  public:
@@ -57,6 +66,8 @@ class SizeCache {
   void note_sources(const std::vector<std::int32_t>& brokers, std::int64_t now_ms) {
     for (const std::int32_t id : brokers) source_at_ms_[id] = now_ms;
   }
+  // Makes the next update read all sizes.
+  void invalidate() { brokers_.clear(); }
   const ClusterSizes& sizes() const { return sizes_; }
   std::size_t partitions() const { return partitions_; }
 
@@ -72,13 +83,13 @@ class SizeCache {
       brokers_ = std::move(brokers);
       partitions_ = partitions;
       read_at_ms_ = now_ms;
-    } else if (moving != moving_ || std::abs(now_ms - refreshed_at_ms_) >= kLagsMaxAgeMs) {
+    } else if (moving != moving_ || std::abs(now_ms - sizes_.moving_read_at_ms) >= kLagsMaxAgeMs) {
       CO_TRY(co_await refresh_sizes(admin, layout, sizes_));
     } else {
       co_return Result<>();
     }
     moving_ = std::move(moving);
-    refreshed_at_ms_ = now_ms;
+    sizes_.moving_read_at_ms = now_ms;
     co_return Result<>();
   }
 
@@ -88,7 +99,6 @@ class SizeCache {
   std::size_t partitions_ = 0;
   std::set<PartitionKey> moving_;
   std::int64_t read_at_ms_ = 0;
-  std::int64_t refreshed_at_ms_ = 0;
 };
 
 }  // namespace
@@ -127,11 +137,55 @@ class Rebalancer::Engine {
       const PartitionState& partition = *find_partition(layout, move.topic, move.partition);
       cache_.note_sources(without_ids(partition.replicas, move.replicas), now_ms);
     }
-    CO_TRY(co_await act(admin, layout, request.bytes_per_second, decision));
+    auto marked = topics_in(decision);
+    CO_TRY(co_await act(admin, layout, decision, marked_topics_));
+    marked_topics_ = std::move(marked);
     planned_moves_ = decision.progress.remaining_moves - decision.progress.running_moves;
     remaining_bytes_ = decision.progress.remaining_bytes;
     co_return std::move(decision.progress);
   }
+
+  aio::Task<Result<BalanceProgress>> change_factor(TopicAdmin& admin, const ClusterLayout& layout,
+                                                   BalanceRequest limits, const FactorChange& change,
+                                                   std::int64_t now_ms) {
+    FactorQueue& queue = memory_.factor_changes;
+    if (auto outdated = find_outdated_moves(layout, change); !outdated.empty()) {
+      queue.remove(change.topic);
+      PartitionLists cancelled = {{change.topic, std::move(outdated)}};
+      CO_TRY(co_await admin.cancel_moves(std::move(cancelled)));
+      co_return BalanceProgress{.state = BalanceState::kRebalancing};
+    }
+    if (!queue.entries().contains(change.topic)) cache_.invalidate();
+    CO_TRY(co_await cache_.update(admin, layout, now_ms));
+    CO_TRY_ASSIGN(const auto proven, co_await find_own_moves(admin, layout));
+    const ClusterSizes& sizes = cache_.sizes();
+    queue.renew(change, now_ms);
+    queue.expire(now_ms);
+    FactorBacklog backlog;
+    if (!change.is_paused) backlog.add(layout, sizes, change.topic, change.factor);
+    SlotGrant grant;
+    if (backlog.copies > 0)
+      grant = queue.grant(change.topic, layout, sizes, proven, limits.moves_max, now_ms);
+    const bool may_start = grant.slots > 0 || backlog.moves > backlog.copies;
+    planner::Plan plan;
+    if (change.factor && may_start) {
+      limits.replication_factors = {{change.topic, *change.factor}};
+      plan = co_await plan_off_reactor(reactor_, [&] {
+        return planner::plan(make_snapshot(layout, sizes, limits), planner::Options::required_only());
+      });
+    }
+    RebalanceDecision decision =
+        decide_factor_change({layout, sizes, plan, proven, now_ms}, limits, change, grant, memory_.watch);
+    std::set<std::string> marked = {change.topic};
+    const Result<> acted = co_await act(admin, layout, decision, std::move(marked));
+    FactorQueue::Entry& entry = queue.renew(change, now_ms);
+    entry.is_blocked = !acted || change.is_paused || (may_start && decision.progress.started_moves == 0);
+    if (!acted) co_return base::fail(acted.error());
+    queue.note_starts(entry, decision.progress.started_moves, now_ms);
+    co_return entry.report.damp(std::move(decision.progress), now_ms);
+  }
+
+  FactorQueue& factor_changes() { return memory_.factor_changes; }
 
   // Describes a hold with the figures of the latest plan.
   BalanceProgress waiting_for(const BalanceHold& hold) {
@@ -164,22 +218,18 @@ class Rebalancer::Engine {
   std::size_t partitions() const { return cache_.partitions(); }
 
  private:
-  aio::Task<Result<>> act(TopicAdmin& admin, const ClusterLayout& layout, std::int64_t bytes_per_second,
-                          RebalanceDecision& decision) {
+  // The throttled replicas of finished moves are removed from the topics in `marked`.
+  static aio::Task<Result<>> act(TopicAdmin& admin, const ClusterLayout& layout, RebalanceDecision& decision,
+                                 std::set<std::string> marked) {
     PartitionLists cancelled;
-    std::set<std::string> marked;
     for (const auto& [key, why] : decision.progress.cancelled) {
       rebalance_log.warn("Cancelling the reassignment of {}-{} because {}", key.first, key.second, why);
       cancelled[key.first].push_back(key.second);
-      marked.insert(key.first);
     }
     if (!cancelled.empty()) CO_TRY(co_await admin.cancel_moves(std::move(cancelled)));
-    for (const PartitionKey& key : decision.own) marked.insert(key.first);
-    for (const PartitionMove& move : decision.starts) marked.insert(move.topic);
-    ThrottledMoves throttled{bytes_per_second, std::move(decision.starts), std::move(decision.own),
-                             marked_topics_};
+    ThrottledMoves throttled{decision.rates, std::move(decision.starts), std::move(decision.own),
+                             std::move(marked)};
     CO_TRY(co_await move_throttled(admin, layout, std::move(throttled)));
-    marked_topics_ = std::move(marked);
     PartitionLists elected;
     for (const auto& [topic, index] : decision.elections) elected[topic].push_back(index);
     if (!elected.empty()) CO_TRY(co_await admin.elect_preferred_leaders(std::move(elected)));
@@ -218,6 +268,15 @@ aio::Task<Result<BalanceProgress>> Rebalancer::step(TopicAdmin& admin, const Clu
                                                     const BalanceRequest& request, std::int64_t now_ms) {
   return engine_->step(admin, layout, request, now_ms);
 }
+
+aio::Task<Result<BalanceProgress>> Rebalancer::change_factor(TopicAdmin& admin, const ClusterLayout& layout,
+                                                             const BalanceRequest& limits,
+                                                             const FactorChange& change,
+                                                             std::int64_t now_ms) {
+  return engine_->change_factor(admin, layout, limits, change, now_ms);
+}
+
+FactorQueue& Rebalancer::factor_changes() { return engine_->factor_changes(); }
 
 aio::Task<Result<std::int64_t>> Rebalancer::cancel(TopicAdmin& admin) { return engine_->cancel(admin); }
 

@@ -29,6 +29,8 @@
 
 namespace penstock::reconcile {
 
+class FactorQueue;
+
 struct BalancePreview {
   planner::Snapshot snapshot;
   planner::Plan plan;
@@ -51,6 +53,14 @@ class Rebalancer {
   // This overload is for a caller that has just described the layout.
   aio::Task<base::Result<BalanceProgress>> step(TopicAdmin& admin, const ClusterLayout& layout,
                                                 const BalanceRequest& request, std::int64_t now_ms);
+
+  // Runs one step of a topic's replication factor change. Of `limits` it uses the throttle, the number of
+  // moves and the leaving brokers. Call it every few seconds, or the topic loses its claim to slots.
+  aio::Task<base::Result<BalanceProgress>> change_factor(TopicAdmin& admin, const ClusterLayout& layout,
+                                                         const BalanceRequest& limits,
+                                                         const FactorChange& change, std::int64_t now_ms);
+  // Unlike the other calls, this one may overlap with a step.
+  FactorQueue& factor_changes();
 
   // Cancels Penstock's running moves, except replication factor changes, and returns their number. Call
   // remove_throttles() afterwards.

@@ -1,7 +1,7 @@
 // What the operator remembers about the reassignments of each cluster. None of it is needed after a restart.
 //
 // Lifetime: the reactor outlives it. A reconcile that holds an entry keeps it alive after forget().
-// Threads: one reactor. Only the reconcile of the KafkaCluster uses its engine.
+// Threads: one reactor. A reconcile holds the lock of an entry while it steps its engine.
 // Bounds: one entry per KafkaCluster.
 #pragma once
 
@@ -12,6 +12,7 @@
 #include <string>
 
 #include "operator/rebalance/move_lock.h"
+#include "operator/rebalance/progress_damper.h"
 #include "operator/rebalance/rebalancer.h"
 
 namespace penstock::reconcile {
@@ -24,7 +25,7 @@ class Rebalancers {
     Rebalancer engine;
     MoveLock lock;
     // These describe the latest step of the engine, and the generation of the spec that it was for.
-    std::optional<BalanceProgress> progress;
+    ProgressDamper progress;
     std::int64_t stepped_at_ms = 0;
     std::int64_t generation = 0;
     std::optional<std::int64_t> min_isrs_checked_at_ms;
@@ -40,7 +41,10 @@ class Rebalancers {
     return entry;
   }
   void forget(const std::string& cluster_key) { entries_.erase(cluster_key); }
-  aio::Reactor* reactor() const { return reactor_; }
+  // Reconciles overlap, so the times at which they began would make an engine's clock jump back and forth.
+  std::int64_t now_ms(std::int64_t reconcile_began_ms) const {
+    return reactor_ != nullptr ? reactor_->wall_ms() : reconcile_began_ms;
+  }
 
  private:
   aio::Reactor* reactor_;

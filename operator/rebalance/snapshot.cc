@@ -57,6 +57,7 @@ aio::Task<base::Result<>> read_log_dirs(TopicAdmin& admin, const ClusterLayout& 
     add_log_dirs(layout, broker.id, *dirs, !wanted, sizes, moving);
   }
   set_lags(layout, moving, sizes);
+  sizes.moving = std::move(moving);
   co_return base::Result<>();
 }
 
@@ -86,6 +87,13 @@ std::optional<std::int64_t> ClusterSizes::size_of(const std::string& topic, std:
     return std::nullopt;
   const std::int64_t bytes = found->second[static_cast<std::size_t>(partition)];
   return bytes < 0 ? std::nullopt : std::optional(bytes);
+}
+
+std::optional<std::int64_t> ClusterSizes::moving_replica_size(const PartitionKey& key,
+                                                              std::int32_t broker) const {
+  const auto found = moving.find(key);
+  if (found == moving.end() || !found->second.contains(broker)) return std::nullopt;
+  return found->second.at(broker);
 }
 
 aio::Task<base::Result<ClusterSizes>> read_sizes(TopicAdmin& admin, const ClusterLayout& layout) {

@@ -39,8 +39,12 @@ struct ClusterSizes {
   std::map<std::string, std::vector<std::int64_t>> partitions;
   // For each running move, this is the number of bytes that each new replica lacks.
   std::map<PartitionKey, std::map<std::int32_t, std::int64_t>> lags;
+  // For each running move, these are the sizes of its replicas on the unfenced brokers.
+  std::map<PartitionKey, std::map<std::int32_t, std::int64_t>> moving;
+  std::int64_t moving_read_at_ms = 0;
 
   std::optional<std::int64_t> size_of(const std::string& topic, std::int32_t partition) const;
+  std::optional<std::int64_t> moving_replica_size(const PartitionKey& key, std::int32_t broker) const;
 };
 
 // Reads the sizes of all replicas and volumes of the unfenced brokers.

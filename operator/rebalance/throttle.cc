@@ -1,6 +1,7 @@
 #include "operator/rebalance/throttle.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "operator/rebalance/logger.h"
 #include "operator/resources/topic/config_changes.h"
@@ -80,6 +81,15 @@ class TopicThrottle {
     followers_.own[index].insert(coming.begin(), coming.end());
   }
 
+  // A leader throttles every follower that is out of sync, so a restarted replica would wait behind the copy,
+  // and so would the next restart. Until it has rejoined the ISR, only the new replicas throttle the copy.
+  void exempt_lagging_replicas(const ClusterLayout& layout, std::int32_t index,
+                               const PartitionState& partition) {
+    const auto lagging = without_ids(without_ids(partition.replicas, partition.adding), partition.isr);
+    const auto gone = without_ids(partition.removing, broker_ids_of(layout));
+    if (!without_ids(lagging, gone).empty()) leaders_.own.erase(index);
+  }
+
   void drop_foreign() { leaders_.foreign = followers_.foreign = ""; }
 
   // Lowers min.insync.replicas as far as the copies need, and restores it as far as the ISRs allow.
@@ -119,15 +129,24 @@ class TopicThrottle {
   std::string min_isr_;  // It is empty if the topic is to inherit the default.
 };
 
-aio::Task<Result<>> set_rates(TopicAdmin& admin, const ClusterLayout& layout, std::int64_t bytes_per_second) {
-  const std::string wanted = std::to_string(signed_rate(std::max(bytes_per_second, kMoveBytesPerSecondMin)));
+// Returns none if the broker keeps its rate, because that is in the range or is not Penstock's.
+std::optional<std::string> next_rate(const std::string& live, const RateRange& range) {
+  const auto sign = [](std::int64_t rate) { return signed_rate(std::max(rate, kMoveBytesPerSecondMin)); };
+  const std::int64_t rate = std::strtoll(live.c_str(), nullptr, 10);
+  if (!live.empty() && (!is_signed_rate(live) || (rate >= sign(range.min) && rate <= sign(range.max))))
+    return std::nullopt;
+  return std::to_string(sign(range.wanted));
+}
+
+aio::Task<Result<>> set_rates(TopicAdmin& admin, const ClusterLayout& layout, const CopyRates& rates) {
   const auto brokers = broker_ids_of(layout);
   CO_TRY_ASSIGN(auto live, co_await admin.describe_broker_configs(brokers, {kLeaderRate, kFollowerRate}));
   for (const std::int32_t broker : brokers) {
     ConfigChanges changes;
-    for (const char* name : {kLeaderRate, kFollowerRate}) {
-      const std::string rate = throttle_config(live[broker], name);
-      if (rate != wanted && (rate.empty() || is_signed_rate(rate))) changes[name] = wanted;
+    for (const ThrottleSide side : {ThrottleSide::kLeader, ThrottleSide::kFollower}) {
+      const char* name = side == ThrottleSide::kLeader ? kLeaderRate : kFollowerRate;
+      if (auto rate = next_rate(throttle_config(live[broker], name), rates.range_of(broker, side)))
+        changes[name] = std::move(rate);
     }
     if (!changes.empty()) CO_TRY(co_await admin.alter_broker_configs(broker, std::move(changes)));
   }
@@ -166,7 +185,9 @@ aio::Task<Result<>> write_marks(TopicAdmin& admin, const ClusterLayout& layout,
     throttle.drop_finished(layout, topic);
     for (const auto& [name, index] : request.running) {
       const PartitionState* partition = name == topic ? find_partition(layout, topic, index) : nullptr;
-      if (partition != nullptr) throttle.add(index, *partition, partition->target());
+      if (partition == nullptr) continue;
+      throttle.add(index, *partition, partition->target());
+      throttle.exempt_lagging_replicas(layout, index, *partition);
     }
     for (const PartitionMove& move : request.moves) {
       const auto* partition = move.topic == topic ? find_partition(layout, topic, move.partition) : nullptr;
@@ -213,7 +234,7 @@ aio::Task<Result<>> move_throttled(TopicAdmin& admin, const ClusterLayout& layou
     copies = true;
   }
   std::erase_if(request.topics, [&](const std::string& topic) { return !layout.topics.contains(topic); });
-  if (copies) CO_TRY(co_await set_rates(admin, layout, request.bytes_per_second));
+  if (copies) CO_TRY(co_await set_rates(admin, layout, request.rates));
   if (!request.topics.empty()) CO_TRY(co_await write_marks(admin, layout, request));
   if (request.moves.empty()) co_return Result<>();
   rebalance_log.info("Starting reassignment of {} partitions", request.moves.size());

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "operator/admin/topic_admin.h"
+#include "operator/rebalance/copy_rates.h"
 #include "operator/rebalance/reassignment.h"
 
 namespace penstock::reconcile {
@@ -33,7 +34,7 @@ aio::Task<base::Result<std::set<PartitionKey>>> find_own_moves(TopicAdmin& admin
                                                                const ClusterLayout& layout);
 
 struct ThrottledMoves {
-  std::int64_t bytes_per_second = kMoveBytesPerSecond;
+  CopyRates rates{};
   std::vector<PartitionMove> moves{};  // These are started.
   std::set<PartitionKey> running{};    // These are running, and are throttled again if necessary.
   std::set<std::string> topics{};      // The entries of finished moves are also removed from these topics.

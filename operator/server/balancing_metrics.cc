@@ -25,11 +25,10 @@ void add_balancing_metrics(const kube::ObjectCache& clusters, MetricsText& text)
                   kube::number_at(*cluster, path, 0));
     }
   };
-  text.family("penstock_balancing_remaining_moves", "gauge",
-              "Running and planned partition reassignments for balancing or a scale-down.");
+  text.family("penstock_balancing_remaining_moves", "gauge", "Running and planned partition reassignments.");
   add_figure("/status/balancing/remainingMoves");
   text.family("penstock_balancing_remaining_bytes", "gauge",
-              "Bytes that balancing or a scale-down has yet to copy.");
+              "Bytes that partition reassignments have yet to copy.");
   add_figure("/status/balancing/remainingBytes");
 }
 

@@ -6,6 +6,7 @@
 
 #include "operator/controller/logger.h"
 #include "operator/rebalance/factor_change.h"
+#include "operator/rebalance/progress_status.h"
 #include "operator/rebalance/rebalancers.h"
 #include "operator/resources/topic/config_changes.h"
 #include "operator/topic/move_limits.h"
@@ -78,25 +79,41 @@ Finding not_enough_brokers(const TopicContext& context, std::int32_t factor, std
 StepResult run_factor_step(TopicContext& context, const TopicPlan& plan) {
   const auto& cluster = context.topic.cluster;
   const auto entry = context.deps.rebalancers.of(cluster.key());
-  const auto lock = entry->lock.try_lock_for_topic();
-  if (!lock) co_return StepOutcome::stop().again_in(kNextStepDelay);
+  const auto lock = co_await entry->lock.lock_for_topic();
   const auto layout = co_await context.admin->describe_layout();
   if (!layout) co_return refused_or_failed(context, layout.error(), "RefusedByBroker", "");
-  auto factor = plan.factor;
+  FactorChange change{context.topic_name, plan.factor};
   const BalanceRequest limits = move_limits_of(context.deps, cluster.ns, cluster.name);
   const std::size_t available = count_staying(*layout, limits);
-  if (context.reassignment && factor && std::cmp_greater(*factor, available)) {
-    context.reassignment.reset();
-    context.findings.push_back(not_enough_brokers(context, *factor, available));
-    factor.reset();
+  if (context.reassignment && plan.factor && std::cmp_greater(*plan.factor, available)) {
+    change.is_paused = true;
+    context.findings.push_back(not_enough_brokers(context, *plan.factor, available));
+    // Copies that are running continue while a broker restarts, and so does their progress report.
+    if (!context.state || std::ranges::none_of(context.state->layout, is_changing_factor))
+      context.reassignment.reset();
   }
-  if (factor == plan.factor) entry->may_have_marks = true;
-  const auto obstacle = co_await change_factor(*context.admin, context.deps.rebalancers.reactor(), *layout,
-                                               limits, context.topic_name, factor);
-  if (!obstacle)
-    co_return refused_or_failed(context, obstacle.error(), "RefusedByBroker", "spec.replicationFactor: ");
-  if (context.reassignment && !obstacle->empty()) context.reassignment->message += ". " + *obstacle;
-  co_return StepOutcome::stop().again_in(factor == plan.factor ? kReplicationInterval : kTopicDriftInterval);
+  const bool is_active = !change.is_paused || context.reassignment;
+  if (is_active) entry->may_have_marks = true;
+  const auto progress = co_await entry->engine.change_factor(
+      *context.admin, *layout, limits, change, context.deps.rebalancers.now_ms(context.wall_ms));
+  if (!progress)
+    co_return refused_or_failed(context, progress.error(), "RefusedByBroker", "spec.replicationFactor: ");
+  if (!progress->cancelled.empty())
+    context.findings.push_back({Severity::kWarning, "ReassignmentCancelled", cancellation_text(*progress)});
+  co_return StepOutcome::stop().again_in(is_active ? kReplicationInterval : kTopicDriftInterval);
+}
+
+// The latest progress also stands for a step that has failed or was skipped.
+Finding report_reassignment(TopicContext::Reassignment& reassignment, const FactorQueue& changes,
+                            const std::string& topic) {
+  if (const auto change = changes.entries().find(topic); change != changes.entries().end())
+    reassignment.progress = change->second.report.latest().value_or(BalanceProgress());
+  const BalanceProgress& progress = reassignment.progress;
+  if (const std::string summary = copy_summary(progress); !summary.empty())
+    reassignment.message += ". Copied " + summary;
+  if (!progress.message.empty()) reassignment.message += ". " + progress.message;
+  return progress.state == BalanceState::kStalled ? blocked("ReassignmentStalled", reassignment.message)
+                                                  : waiting("Reassigning", reassignment.message);
 }
 
 StepResult apply_replica_plan(TopicContext& context, const TopicState& live, const TopicPlan& plan) {
@@ -121,7 +138,10 @@ StepResult apply_replica_plan(TopicContext& context, const TopicState& live, con
   if (plan.needs_factor_step && !plan.config_changes.contains(resources::kMinIsr)) {
     CO_TRY_ASSIGN(outcome, co_await run_factor_step(context, plan));
   }
-  if (context.reassignment) outcome.findings.push_back(waiting("Reassigning", context.reassignment->message));
+  FactorQueue& changes = context.deps.rebalancers.of(context.topic.cluster.key())->engine.factor_changes();
+  if (!plan.needs_factor_step) changes.remove(context.topic_name);
+  if (context.reassignment)
+    outcome.findings.push_back(report_reassignment(*context.reassignment, changes, context.topic_name));
   co_return outcome;
 }
 

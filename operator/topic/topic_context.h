@@ -9,6 +9,7 @@
 
 #include "operator/controller/deps.h"
 #include "operator/controller/step.h"
+#include "operator/rebalance/progress.h"
 #include "operator/resources/topic/kafka_topic.h"
 
 namespace penstock::reconcile {
@@ -34,6 +35,7 @@ struct TopicContext {
     std::size_t total = 0;
     std::size_t remaining = 0;
     std::string message{};
+    BalanceProgress progress{};
   };
   std::optional<Reassignment> reassignment{};
   std::vector<Finding> findings{};  // Of the steps so far.

@@ -48,6 +48,7 @@ BalanceRequest move_limits_of(const Deps& deps, const std::string& ns, const std
   const auto identity =
       resources::read_identity(deps.store.config_maps.find(ns, resources::identity_name(*cluster)));
   return {.bytes_per_second = cluster->balancing.bytes_per_second,
+          .hard_limit_name = cluster->balancing.hard_limit_name(),
           .moves_max = static_cast<std::size_t>(cluster->balancing.moves_max),
           .leaving = going_brokers(deps, *cluster, identity ? identity->node_id_base : 0)};
 }

@@ -6,6 +6,7 @@
 #include "operator/controller/report.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
+#include "operator/rebalance/progress_status.h"
 #include "operator/topic/pending_deletion.h"
 #include "operator/topic/topic_context.h"
 #include "operator/topic/topic_plan.h"
@@ -71,6 +72,11 @@ Json topic_status(const TopicContext& context) {
     if (const auto& moving = context.reassignment) {
       status["reassignment"] = {{"partitionsTotal", moving->total},
                                 {"partitionsRemaining", moving->remaining}};
+      add_copy_figures(moving->progress, status["reassignment"]);
+      if (const std::string& reason = moving->progress.reason; !reason.empty()) {
+        status["reassignment"]["reason"] = reason;
+        if (moving->progress.state == BalanceState::kWaiting) status["reassignment"]["summary"] = reason;
+      }
     }
   }
   if (context.own_configs) {

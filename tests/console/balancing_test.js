@@ -12,6 +12,11 @@ assert.equal(steady.statusOf(running({a: 800}), 2000).estimatedSeconds, 8);
 assert.equal(steady.statusOf(running({b: 5000}), 10000).estimatedSeconds, 50);
 assert.equal(steady.statusOf(undefined, 12000), null);
 
+const measured = new Balancing();
+assert.equal(measured.statusOf(running({a: 1000}), 0).bytesPerSecond, null);
+const {copiedBytes, bytesPerSecond} = measured.statusOf({...running({a: 800}), bytes: 1500}, 2000);
+assert.deepEqual([copiedBytes, bytesPerSecond], [700, 100]);
+
 const outpaced = new Balancing();
 for (let second = 0; second <= 80; second += 2) {
   assert.equal(outpaced.statusOf(running({a: 1000 + second}), second * 1e3).state, second < 60 ? 'Reassigning' : 'Stalled');

@@ -1,6 +1,6 @@
 // The card about partition balancing: the operator's status if there is one, and otherwise the running reassignments.
 import {h} from './dom.js';
-import {bytes, count, duration, number, time} from './format.js';
+import {byteRate, bytes, count, duration, number, time} from './format.js';
 import {facts, meter, pill} from './parts.js';
 
 const TONES = {Balanced: 'good', Rebalancing: 'busy', Reassigning: 'busy', Waiting: 'warn', Stalled: 'bad'};
@@ -32,6 +32,8 @@ export class Balancing {
     const message = blocked ?? (spanMs >= WINDOW_MS && gained <= 0 && remainingBytes > 0 &&
       'The new replicas have not caught up at all for a minute. Check that the replication throttle exceeds the rate at which producers write.');
     return {state: message ? 'Stalled' : 'Reassigning', message, runningMoves: moves, remainingMoves: moves, remainingBytes,
+      copiedBytes: reassignments.bytes == null ? null : reassignments.bytes - remainingBytes,
+      bytesPerSecond: spanMs > 0 ? Math.max(gained, 0) / spanMs * 1e3 : null,
       estimatedSeconds: !message && gained > 0 ? remainingBytes / gained * spanMs / 1e3 : null};
   }
 
@@ -42,12 +44,14 @@ export class Balancing {
     if (!status) return null;
     const tone = TONES[status.state] ?? 'idle';
     const since = status.lastTransitionTime && `since ${time(Date.parse(status.lastTransitionTime))}`;
+    const title = status.reason === 'ReplicationFactorChange' ? 'Replication factor change' : 'Balancing';
     return h('section.card.balancing',
-      h('.row', h('h2', isOperators ? 'Balancing' : 'Partition reassignments'), pill(tone, status.state),
+      h('.row', h('h2', isOperators ? title : 'Partition reassignments'), pill(tone, status.state),
         isOperators && h('span.quiet', [status.mode && `mode ${status.mode}`, since].filter(Boolean).join(' · '))),
       status.message && h(`p.notice.${tone}`, status.reason && `${status.reason}: `, status.message),
       status.remainingMoves > 0 && facts(['Moves left', number(status.remainingMoves)], ['Running', number(status.runningMoves ?? 0)],
-        ['Left to copy', bytes(status.remainingBytes)],
+        ['Copied', bytes(status.copiedBytes)], ['Left to copy', bytes(status.remainingBytes)],
+        ['Rate', byteRate(status.bytesPerSecond)],
         ['Time left', duration(status.estimatedSeconds == null ? null : Math.ceil(status.estimatedSeconds) * 1e3)]),
       reassignments?.bytes > 0 && h('.disk', meter('Copied by the running reassignments', reassignments.bytes - reassignments.remainingBytes, reassignments.bytes),
         h('span.quiet', `${count(reassignments.count, 'running reassignment')}: ${bytes(reassignments.bytes - reassignments.remainingBytes)} of ${bytes(reassignments.bytes)} copied`)),

@@ -7,6 +7,7 @@
 
 #include "base/config_text.h"
 #include "operator/controller/logger.h"
+#include "operator/rebalance/factor_queue.h"
 #include "operator/rebalance/rebalancers.h"
 
 namespace penstock::reconcile {
@@ -21,13 +22,12 @@ std::int64_t interval_ms_of(const Rebalancer& engine) { return engine.interval()
 bool was_stepped_within(const ClusterContext& context, const Rebalancers::Entry& entry,
                         std::int64_t period_ms) {
   const std::int64_t age_ms = context.wall_ms - entry.stepped_at_ms;
-  return entry.progress && entry.generation == context.cluster.meta.generation && age_ms >= 0 &&
+  return entry.progress.latest() && entry.generation == context.cluster.meta.generation && age_ms >= 0 &&
          age_ms < period_ms;
 }
 
 std::optional<BalanceHold> find_cluster_hold(const ClusterContext& context) {
-  if (context.rollout)
-    return BalanceHold{"RollingRestart", "Waiting for the rolling restart to finish", true};
+  if (context.rollout) return BalanceHold{"RollingRestart", "Waiting for the rolling restart to finish"};
   if (!going_brokers(context.deps, context.cluster, context.identity.node_id_base).empty())
     return BalanceHold{"ScaleDown", "Waiting for the scale-down; see the Ready condition"};
   if (!context.view || context.lacks_controller())
@@ -97,8 +97,16 @@ aio::Task<base::Result<BalancingOutcome>> adopt_placement(ClusterContext& contex
   co_return BalancingOutcome{waiting_progress(context, {"Planning", "Planning the reassignments"}), true};
 }
 
+bool has_factor_moves(const ClusterContext& context, FactorQueue& changes) {
+  changes.expire(context.deps.rebalancers.now_ms(context.wall_ms));
+  return std::ranges::any_of(changes.entries(), [](const auto& entry) {
+    const auto& progress = entry.second.report.latest();
+    return progress && progress->running_moves > 0;
+  });
+}
+
 aio::Task<base::Result<BalancingOutcome>> balance_cluster(ClusterContext& context,
-                                                          const Rebalancers::Entry& entry) {
+                                                          Rebalancers::Entry& entry) {
   using resources::BalancingMode;
   const auto& meta = context.cluster.meta;
   const BalancingMode mode = resources::balancing_mode(context.cluster, context.identity);
@@ -109,7 +117,8 @@ aio::Task<base::Result<BalancingOutcome>> balance_cluster(ClusterContext& contex
       was_stepped_within(context, entry, kBalancedIntervals * interval_ms_of(entry.engine));
   const bool has_goals = is_pending || (mode == BalancingMode::kContinuous && !is_recent);
   const bool lacks_record = !has_goals && mode == BalancingMode::kOnScale && !before.contains("brokers");
-  if (!has_goals && !lacks_record && kube::number_at(before, "/runningMoves", 0) == 0)
+  if (!has_goals && !lacks_record && !has_factor_moves(context, entry.engine.factor_changes()) &&
+      kube::number_at(before, "/runningMoves", 0) == 0)
     co_return BalancingOutcome{.is_idle = true};
   const std::string endpoints = ready_endpoints(context.deps, meta.ns, meta.name);
   if (endpoints.empty()) {
@@ -122,14 +131,16 @@ aio::Task<base::Result<BalancingOutcome>> balance_cluster(ClusterContext& contex
   request.brokers = requested_brokers(context);
   request.hold = find_cluster_hold(context);
   if (!has_goals) {
-    // The mode has changed. The moves that it started are supervised until they finish.
+    // The moves of a previous mode, and of replication factor changes, are supervised until they finish.
     request.goals = planner::Options::required_only();
     request.elects_leaders = false;
   }
   CO_TRY_ASSIGN(BalanceProgress progress, co_await step_rebalancer(context, *admin, nullptr, request));
-  if (!has_goals && progress.own_moves == 0 && progress.cancelled.empty()) progress = {};
+  if (!has_goals && progress.own_moves == 0 && progress.cancelled.empty() &&
+      progress.reason != kFactorChangeReason)
+    progress = {};
   const bool is_done = progress.state == BalanceState::kBalanced;
-  co_return BalancingOutcome{std::move(progress), is_pending && !is_done};
+  co_return BalancingOutcome{std::move(progress), is_pending && !is_done, !has_goals};
 }
 
 }  // namespace
@@ -143,6 +154,7 @@ BalanceRequest balance_request_of(const ClusterContext& context) {
                    : mode == BalancingMode::kOnScale ? planner::Options::on_scale()
                                                      : planner::Options::continuous(),
           .bytes_per_second = spec.bytes_per_second,
+          .hard_limit_name = spec.hard_limit_name(),
           .moves_max = static_cast<std::size_t>(spec.moves_max),
           .excluded_topics = spec.excluded_topics,
           .elects_leaders = automatic == context.cluster.config.end() ||
@@ -155,22 +167,21 @@ aio::Task<base::Result<BalanceProgress>> step_rebalancer(ClusterContext& context
   constexpr std::int64_t kShortestIntervalMs = 2'000;
   const auto entry = context.deps.rebalancers.of(context.cluster.meta.key());
   if (was_stepped_within(context, *entry, interval_ms_of(entry->engine) - kShortestIntervalMs) &&
-      entry->progress->state != BalanceState::kBalanced)
-    co_return *entry->progress;
+      entry->progress.latest()->state != BalanceState::kBalanced)
+    co_return *entry->progress.latest();
   // A caller that has read the layout holds the lock already.
   std::optional<MoveLock::Guard> lock;
   if (layout == nullptr) lock = co_await entry->lock.lock_for_cluster();
-  auto step = layout != nullptr ? entry->engine.step(admin, *layout, request, context.wall_ms)
-                                : entry->engine.step(admin, request, context.wall_ms);
+  const std::int64_t now_ms = context.deps.rebalancers.now_ms(context.wall_ms);
+  auto step = layout != nullptr ? entry->engine.step(admin, *layout, request, now_ms)
+                                : entry->engine.step(admin, request, now_ms);
   auto progress = co_await std::move(step);
   if (!progress || progress->own_moves + progress->started_moves > 0) entry->may_have_marks = true;
   if (!progress) co_return progress;
-  entry->progress = *progress;
-  entry->progress->started_moves = 0;
-  entry->progress->cancelled.clear();
+  if (entry->generation != context.cluster.meta.generation) entry->progress = {};
   entry->stepped_at_ms = context.wall_ms;
   entry->generation = context.cluster.meta.generation;
-  co_return progress;
+  co_return entry->progress.damp(std::move(*progress), now_ms);
 }
 
 StepResult reconcile_balancing(ClusterContext& context) {

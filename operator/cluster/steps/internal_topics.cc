@@ -41,6 +41,8 @@ StepResult raise_internal_topics(ClusterContext& context) {
     const auto state = co_await admin->describe(topic);
     if (!state) co_return kafka_failed(state.error());
     if (!*state || count_short((*state)->layout, factor) == 0) continue;
+    const auto entry = context.deps.rebalancers.of(meta.key());
+    const auto lock = co_await entry->lock.lock_for_cluster();
     CO_TRY_ASSIGN(const auto layout, co_await admin->describe_layout());
     const BalanceRequest limits = move_limits_of(context.deps, meta.ns, meta.name);
     if (count_staying(layout, limits) < static_cast<std::size_t>(factor)) co_return StepOutcome::go_on();
@@ -49,10 +51,12 @@ StepResult raise_internal_topics(ClusterContext& context) {
                            std::to_string(partitions) + " partitions of internal topic " + topic + " have " +
                            std::to_string(factor) +
                            " replicas; increasing the replication factor of the rest";
-    Rebalancers& rebalancers = context.deps.rebalancers;
-    rebalancers.of(meta.key())->may_have_marks = true;
-    CO_TRY_ASSIGN(const std::string obstacle,
-                  co_await change_factor(*admin, rebalancers.reactor(), layout, limits, topic, factor));
+    entry->may_have_marks = true;
+    const FactorChange change{topic, factor};
+    const std::int64_t now_ms = context.deps.rebalancers.now_ms(context.wall_ms);
+    CO_TRY_ASSIGN(const BalanceProgress step,
+                  co_await entry->engine.change_factor(*admin, layout, limits, change, now_ms));
+    const std::string& obstacle = step.message;
     if (!obstacle.empty()) progress += ". " + obstacle;
     // An obstacle can last indefinitely, and balancing may be what removes it.
     StepOutcome outcome = obstacle.empty() ? StepOutcome::stop() : StepOutcome::go_on();

@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/quantity_words.h"
 #include "operator/admin/quorum.h"
 #include "operator/cluster/canary.h"
 #include "operator/cluster/cluster_context.h"
@@ -385,26 +386,46 @@ std::int64_t last_progress_ms(const ClusterContext& context) {
   return is_unchanged && stored ? std::min(*stored, context.wall_ms) : context.wall_ms;
 }
 
-Finding describe_progress(const ClusterContext& context, const Pods& pods) {
+// Returns the topics whose replicas are being copied. A failed request returns none.
+aio::Task<std::vector<std::string>> find_moving_topics(const ClusterContext& context) {
+  const auto& meta = context.cluster.meta;
+  const std::string endpoints = ready_endpoints(context.deps, meta.ns, meta.name);
+  std::vector<std::string> topics;
+  if (endpoints.empty() || !context.view || context.lacks_controller()) co_return topics;
+  const auto admin = context.deps.admins.of(meta.key(), endpoints);
+  if (const auto moves = co_await admin->list_moves()) {
+    for (const auto& [topic, partitions] : *moves) topics.push_back(topic);
+  }
+  co_return topics;
+}
+
+aio::Task<Finding> describe_progress(const ClusterContext& context, const Pods& pods) {
   const std::string& message = context.rollout->message;
-  if (!pods.stuck.empty()) return blocked("RolloutStalled", "The rolling restart is blocked. " + pods.stuck);
+  if (!pods.stuck.empty())
+    co_return blocked("RolloutStalled", "The rolling restart is blocked. " + pods.stuck);
   const std::int64_t limit_ms = pods.behind.empty() ? kRolloutStallMs : kCatchUpStallMs;
-  if (context.wall_ms - context.rollout->progress_ms < limit_ms) return progressing(message);
+  if (context.wall_ms - context.rollout->progress_ms < limit_ms) co_return progressing(message);
   // Deleting another pod would only lose that one too.
   if (is_pod_missing(context, pods)) {
-    return blocked(
+    co_return blocked(
         "RolloutStalled",
         "The rolling restart is blocked, because a pod has not been created. Check the "
         "Degraded condition and the StatefulSet's events for a quota or an admission policy that rejects it. "
         "Correct that, or revert the last change.");
   }
-  return blocked(
+  const std::vector<std::string> moving = co_await find_moving_topics(context);
+  // The pod may have the only complete replica of a moving partition.
+  const std::string remedy =
+      moving.empty()
+          ? "To continue without the safety checks, delete pod " + pods.outdated.front().meta.name + "."
+          : "Replicas of " + base::some_of(moving) +
+                " are being copied. If the restart waits for one of them, "
+                "follow status.balancing, and raise spec.balancing.bytesPerSecond to finish the copy sooner.";
+  co_return blocked(
       "RolloutStalled",
       "The rolling restart has restarted no pod for " + std::to_string(limit_ms / 60'000) + " minutes. " +
           message + (message.ends_with('.') ? "" : ".") +
-          " Run 'penstock doctor' to find the cause. If the last change is the cause, revert it. To "
-          "continue without the safety checks, delete pod " +
-          pods.outdated.front().meta.name + ".");
+          " Run 'penstock doctor' to find the cause. If the last change is the cause, revert it. " + remedy);
 }
 
 }  // namespace
@@ -430,7 +451,7 @@ StepResult roll_pods(ClusterContext& context) {
   context.rollout = {pods.total, pods.total - pods.outdated.size()};
   context.rollout->progress_ms = last_progress_ms(context);
   CO_TRY_ASSIGN(StepOutcome outcome, co_await roll_next(context, pods));
-  Finding progress = describe_progress(context, pods);
+  Finding progress = co_await describe_progress(context, pods);
   // A failed canary is the more specific cause.
   if (std::ranges::count(context.findings, Severity::kBlocked, &Finding::severity) > 0)
     progress = progressing(progress.message);

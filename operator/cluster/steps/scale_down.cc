@@ -8,6 +8,7 @@
 #include "operator/controller/logger.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/rebalance/factor_change.h"
+#include "operator/rebalance/progress_status.h"
 #include "operator/rebalance/rebalancers.h"
 #include "operator/rebalance/throttle.h"
 #include "operator/resources/topic/config_changes.h"
@@ -94,8 +95,8 @@ aio::Task<base::Result<>> reset_internal_min_isrs(const ClusterContext& context,
   co_return base::Result<>();
 }
 
-// Runs one step of the drain, and returns why it has stalled, if it has. `wanted` is the number of brokers
-// that remain. Internal topics with more replicas than that lose the surplus.
+// Runs one step of the drain, and returns why it has stalled or how far it is. `wanted` is the number of
+// brokers that remain. Internal topics with more replicas than that lose the surplus.
 aio::Task<base::Result<std::string>> drain_brokers(ClusterContext& context, TopicAdmin& admin,
                                                    const ClusterLayout& layout, std::set<std::int32_t> going,
                                                    std::size_t wanted) {
@@ -117,9 +118,12 @@ aio::Task<base::Result<std::string>> drain_brokers(ClusterContext& context, Topi
     progress.reason = "BrokersNotReady";
     progress.message = "Waiting for the remaining brokers to become ready";
   }
-  std::string obstacle = progress.state == BalanceState::kStalled ? progress.message : "";
+  std::string detail = progress.state == BalanceState::kStalled ? progress.message : "";
+  if (const std::string summary = copy_summary(progress);
+      detail.empty() && !summary.empty() && progress.bytes_per_second)
+    detail = "Copied " + summary;
   report_balancing(context, {std::move(progress), true});
-  co_return obstacle;
+  co_return detail;
 }
 
 // A pool that is not asked for, has no pods, and whose volumes have what nobody else has; empty when there is
@@ -182,10 +186,10 @@ aio::Task<base::Result<std::optional<Finding>>> empty_brokers(ClusterContext& co
     if (!was_found_before(context, reason)) co_return waiting("ScaleDownInDoubt", std::move(reason));
     co_return blocked("ScaleDownRefused", std::move(reason));
   }
-  CO_TRY_ASSIGN(const std::string obstacle, co_await drain_brokers(context, *admin, layout, going, wanted));
+  CO_TRY_ASSIGN(const std::string detail, co_await drain_brokers(context, *admin, layout, going, wanted));
   co_return progressing(what + ": " + std::to_string(left) +
                         (left == 1 ? " partition remains" : " partitions remain") + " to be reassigned" +
-                        (obstacle.empty() ? "" : ". " + obstacle));
+                        (detail.empty() ? "" : ". " + detail));
 }
 
 // The pool is as large as it was, also when somebody else has scaled it down or deleted its StatefulSet: what

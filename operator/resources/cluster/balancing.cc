@@ -26,6 +26,7 @@ Balancing read_balancing(const Json& spec) {
                                             : BalancingMode::kOff;
   }
   if (fields.contains("bytesPerSecond")) {
+    balancing.is_hard_limit = true;
     const Json& rate = fields["bytesPerSecond"];
     if (const auto bytes = parse_quantity(rate.is_string() ? rate.get<std::string>() : rate.dump()))
       balancing.bytes_per_second = static_cast<std::int64_t>(std::min(*bytes, kBytesPerSecondMax));

@@ -21,8 +21,13 @@ std::string_view to_string(BalancingMode mode);
 struct Balancing {
   std::optional<BalancingMode> mode{};  // If it is unset, the cluster's identity decides.
   std::int64_t bytes_per_second = std::int64_t{50} << 20;
+  bool is_hard_limit = false;  // The spec sets the rate.
   std::int32_t moves_max = 20;
   std::vector<std::string> excluded_topics{};
+
+  std::string hard_limit_name() const {
+    return is_hard_limit ? "spec.balancing.bytesPerSecond of the KafkaCluster" : "";
+  }
 };
 
 // REQUIRES: `spec` is valid.

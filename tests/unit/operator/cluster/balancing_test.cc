@@ -273,16 +273,17 @@ TEST(Balancing, CancelsMovesToAVolumeThatFillsUp) {
   EXPECT_EQ(world.status()["notes"][0]["reason"], "NoDiskSpace") << world.status();
 }
 
-TEST(Balancing, GivesWayToARollingRestart) {
+TEST(Balancing, KeepsItsCopiesDuringARollingRestartAndStartsNoMore) {
   BalancedWorld world;
   world.start_moves();
   const std::size_t copies = world.admin.copies;
-  world.brokers.refusal = "the replica of test-0 on broker 3 is not in sync";
+  const std::size_t moving = world.admin.count_moving();
+  world.brokers.refusal = "broker 3 is in controlled shutdown";
   world.change(R"({"image":"localhost/penstock:0.2.0"})");
   world.settle();
   EXPECT_EQ(world.status()["reason"], "RollingRestart");
   world.wait_ms(kCancelGraceMs);
-  EXPECT_EQ(world.admin.count_moving(), 0u);
+  EXPECT_EQ(world.admin.count_moving(), moving);
   EXPECT_EQ(world.admin.copies, copies);
   world.brokers.refusal.clear();
   world.finish();

@@ -82,6 +82,17 @@ TEST_F(CanaryTest, ABrokerThatDoesNotServeIsRevertedAndNoOtherRestarts) {
   EXPECT_EQ(world_.brokers.reserved, (Ids{1, 1}));
 }
 
+TEST_F(CanaryTest, NeedNotLeadAPartitionThatIsStillBeingCopied) {
+  begin();
+  world_.admin.are_moves_stuck = true;
+  auto& layout = world_.admin.topics.at("test").layout;
+  layout[0] = {0, {1, 0, 2}, {0, 2}, {1}, {}};
+  layout[1] = {1, {1, 0, 2}, {1}, {0, 2}, {}};
+  world_.brokers.never_fetched = {1};
+  change(kBadChange);
+  EXPECT_EQ(changed_pods().size(), 3U) << condition("Ready", "message");
+}
+
 TEST_F(CanaryTest, ARevertedChangeIsTriedAgainOnRequest) {
   begin();
   world_.admin.mute_brokers = {1};

@@ -52,9 +52,11 @@ TEST(Kubectl, PrintsWhatCounts) {
   EXPECT_EQ(columns("KafkaCluster", false),
             (Names{"Ready", "Brokers", "Desired", "Version", "Status", "UnderMinISR", "Balancing", "Age"}));
   const Names wide = columns("KafkaCluster", true);
-  for (const char* name : {"MovesLeft", "UnderReplicated", "Controller", "Bootstrap", "ClusterID"})
+  for (const char* name :
+       {"MovesLeft", "Progress", "UnderReplicated", "Controller", "Bootstrap", "ClusterID"})
     EXPECT_TRUE(std::ranges::count(wide, name) == 1) << name;
-  EXPECT_EQ(columns("KafkaTopic", false), (Names{"Cluster", "Partitions", "RF", "Ready", "Status", "Age"}));
+  EXPECT_EQ(columns("KafkaTopic", false),
+            (Names{"Cluster", "Partitions", "RF", "Ready", "Status", "Age", "Progress"}));
   EXPECT_FALSE(has_field("KafkaTopic", ".status.no"));
 }
 

@@ -194,24 +194,24 @@ TEST_F(Reverts, APoolThatNeverStartedIsStopped) {
   EXPECT_EQ(kube::find_condition(world_.cluster(), "Ready")["reason"], "PoolNotListed");
 }
 
-aio::Task<> lock_cluster(MoveLock& lock, std::optional<MoveLock::Guard>& guard) {
-  guard = co_await lock.lock_for_cluster();
+aio::Task<> hold_lock(aio::Task<MoveLock::Guard> locking, std::optional<MoveLock::Guard>& guard) {
+  guard = co_await std::move(locking);
 }
 
-TEST(MoveLock, TheClusterWaitsForTheTopicsAndKeepsFurtherOnesOut) {
+TEST(MoveLock, AdmitsOneReconcileAtATimeAndTheClusterFirst) {
   MoveLock lock;
-  auto first = lock.try_lock_for_topic();
-  auto second = lock.try_lock_for_topic();
+  std::optional<MoveLock::Guard> first;
+  std::optional<MoveLock::Guard> second;
   std::optional<MoveLock::Guard> cluster;
   aio::Gate gate;
-  aio::spawn(gate, "cluster", lock_cluster(lock, cluster));
-  EXPECT_FALSE(lock.try_lock_for_topic());
+  aio::spawn(gate, "first", hold_lock(lock.lock_for_topic(), first));
+  aio::spawn(gate, "second", hold_lock(lock.lock_for_topic(), second));
+  aio::spawn(gate, "cluster", hold_lock(lock.lock_for_cluster(), cluster));
+  EXPECT_TRUE(first && !second && !cluster);
   first.reset();
-  EXPECT_FALSE(cluster);
-  second.reset();
-  EXPECT_TRUE(cluster);
+  EXPECT_TRUE(cluster && !second);
   cluster.reset();
-  EXPECT_TRUE(lock.try_lock_for_topic());
+  EXPECT_TRUE(second);
 }
 
 }  // namespace

@@ -11,6 +11,7 @@ TIMEOUT_SECONDS = 90
 UNKNOWN_TOPIC, TOPIC_ALREADY_EXISTS, ELECTION_NOT_NEEDED = 3, 36, 84
 REQUEST_TIMED_OUT, NOT_CONTROLLER, PREFERRED_LEADER_NOT_AVAILABLE = 7, 41, 80
 RETRIABLE_ERRORS = {UNKNOWN_TOPIC, REQUEST_TIMED_OUT, NOT_CONTROLLER, PREFERRED_LEADER_NOT_AVAILABLE}
+BROKER_RESOURCE, DELETE_CONFIG = 4, 1
 
 Message = dict[str, Any]
 Assignment = list[list[int]]  # This holds the replicas of each partition.
@@ -42,12 +43,12 @@ class AdminClient:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
 
-    def _change(self, api: str, version: int, fields: Message, accepted_error: int = 0) -> None:
+    def _change(self, api: str, version: int, fields: Message, accepted_error: int = 0, node: Node | None = None) -> None:
         response = None
 
         def succeeds() -> bool:
             nonlocal response
-            if (response := request(self._cluster.running()[0], api, version, fields)) is None:
+            if (response := request(node or self._cluster.running()[0], api, version, fields)) is None:
                 return False
             errors = set(error_codes(response)) - {0, accepted_error}
             if errors - RETRIABLE_ERRORS:
@@ -70,6 +71,14 @@ class AdminClient:
                    "Configs": [{"Name": name, "Value": value} for name, value in configs.items()]}
         self._change("CreateTopics", 4, {"Topics": [created]}, TOPIC_ALREADY_EXISTS)
         self.wait_in_sync(topic)
+
+    def set_replication_throttle(self, bytes_per_second: int | None) -> None:
+        """Sets both rates on every broker, or deletes them."""
+        change = {"ConfigOperation": DELETE_CONFIG, "Value": None} if bytes_per_second is None else {"Value": str(bytes_per_second)}
+        configs = [{"Name": f"{side}.replication.throttled.rate", **change} for side in ("leader", "follower")]
+        for node in self._cluster.running():
+            resource = {"ResourceType": BROKER_RESOURCE, "ResourceName": str(node.node_id), "Configs": configs}
+            self._change("IncrementalAlterConfigs", 0, {"Resources": [resource]}, node=node)
 
     def delete_topics(self, topics: list[str]) -> None:
         self._change("DeleteTopics", 4, {"TopicNames": topics, "TimeoutMs": 60_000}, UNKNOWN_TOPIC)

@@ -5,24 +5,46 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from outcome import Outcome
-from schedule import LOAD_SECONDS, PARTITIONS, CpuLimit, FullLink, Pause, PreferredElection, Reassignment, RollingRestart, Schedule, Step
+from penstock import kcat
+from schedule import (
+    LOAD_SECONDS,
+    PARTITIONS,
+    CpuLimit,
+    FullLink,
+    Pause,
+    PreferredElection,
+    Reassignment,
+    RollingRestart,
+    Schedule,
+    SlowClients,
+    StandingThrottle,
+    Step,
+)
+from slow_clients import run_slow_clients
 from testbed import Testbed
-from workload import BULK_PARTITIONS, Workload
+from workload import BULK_PARTITIONS, BULK_RECORD_BYTES, Workload
 
 QUOTA_PERIOD_SECONDS = 0.1
+THROTTLED = {f"{side}.replication.throttled.replicas": "*" for side in ("leader", "follower")}
 
 
 class Player:
     def __init__(self, bed: Testbed, load: Workload, schedule: Schedule) -> None:
         self._bed, self._load, self._schedule = bed, load, schedule
         self._topic, self._bulk_topic = f"steady-{schedule.seed}", f"bulk-{schedule.seed}"
+        self._slow_topic = f"slow-{schedule.seed}"
         self._started_at = 0.0
 
     def play(self) -> Outcome:
-        self._load.create_topic(self._topic, self._schedule.assignment)
+        is_throttled = any(isinstance(step, StandingThrottle) for step in self._schedule.stresses)
+        self._load.create_topic(self._topic, self._schedule.assignment, THROTTLED if is_throttled else None)
         for step in self._schedule.stresses:
             if isinstance(step, FullLink):
                 self._load.create_topic(self._bulk_topic, [step.replicas] * BULK_PARTITIONS)
+            elif isinstance(step, SlowClients):
+                self._load.create_topic(self._slow_topic, [[step.node]])
+            elif isinstance(step, StandingThrottle):
+                self._exceed_throttle(step)
         self._load.start(self._topic)
         self._started_at = time.monotonic()
         with ThreadPoolExecutor(len(self._schedule.stresses)) as threads:
@@ -58,6 +80,8 @@ class Player:
             case Pause():
                 with self._bed.paused(step.node):
                     time.sleep(step.seconds)
+            case SlowClients():
+                run_slow_clients(self._bed.nodes[step.node], self._slow_topic, step.count, step.seconds, self._load.stopping)
             case Reassignment():
                 self._bed.admin.reassign(self._topic, step.assignment)
             case PreferredElection():
@@ -66,6 +90,13 @@ class Player:
                 for node in step.nodes:
                     self._bed.restart(node)
                     self._wait_in_sync()
+
+    def _exceed_throttle(self, step: StandingThrottle) -> None:
+        topic = f"throttled-{self._schedule.seed}"
+        self._bed.admin.set_replication_throttle(step.bytes_per_second)
+        self._load.create_topic(topic, self._schedule.assignment, THROTTLED)
+        records = (f"{key}:{'x' * BULK_RECORD_BYTES}\n" for key in range(60 * step.bytes_per_second // BULK_RECORD_BYTES))
+        kcat(self._bed.cluster, "-P", "-t", topic, "-K:", "-X", "acks=all", input_text="".join(records))
 
     def _fill_link(self, step: FullLink) -> None:
         """Two followers need all of the step's time to fetch the job's records. Consumers stand in for missing followers."""
@@ -88,9 +119,10 @@ class Player:
 
 
 def play(bed: Testbed, schedule: Schedule) -> Outcome:
-    """Leaves the cluster without topics, ready for the next schedule."""
+    """Leaves the cluster without topics and throttles, ready for the next schedule."""
     with contextlib.ExitStack() as stack:
         load = Workload(stack, bed)
         outcome = Player(bed, load, schedule).play()
     bed.admin.delete_topics(list(load.topics))
+    bed.admin.set_replication_throttle(None)
     return outcome

@@ -38,6 +38,20 @@ class Pause(Step):
 
 
 @dataclasses.dataclass(frozen=True)
+class StandingThrottle(Step):
+    """The steady topic stays throttled throughout. Before any other step, a job writes a minute's worth of the rate to a second one."""
+    bytes_per_second: int
+
+
+@dataclasses.dataclass(frozen=True)
+class SlowClients(Step):
+    """This many producers, and as many consumers, each need all of the step's time for one large record."""
+    node: int
+    count: int
+    seconds: float = 8
+
+
+@dataclasses.dataclass(frozen=True)
 class Reassignment(Step):
     assignment: Assignment
 
@@ -87,4 +101,8 @@ def generate(seed: int) -> Schedule:
     reassignment = [Reassignment(between(1, 5), target), PreferredElection(between(5, 9))]
     restart = [RollingRestart(between(1, 4), replicas(size)), PreferredElection(between(5, 9))]
     operations = ([], reassignment if size > 1 else [], restart)[seed % 3]
+    if chance.random() < 0.5:
+        stresses.append(SlowClients(between(0, 3), chance.choice(assignment)[0], chance.choice((5, 20))))
+    if size > 1 and chance.random() < 0.5:
+        stresses.append(StandingThrottle(0, chance.choice((250_000, 500_000))))
     return Schedule(seed, size, assignment, sorted(stresses, key=lambda step: step.at_seconds), operations)

@@ -5,6 +5,7 @@ import subprocess
 import sys
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from config_client import BROKER, ConfigClient  # noqa: E402
@@ -168,6 +169,15 @@ class ReadTest(TieredTest):
         index.write_bytes(content[:8] + bytes([content[8] ^ 64]) + content[9:])
         self.broker.start()
         self.check_abort_is_tiered()
+
+    def test_parked_fetches_are_all_served_beyond_the_read_slots_and_the_quota(self):
+        self.start(overrides={"remote.log.manager.fetch.max.bytes.per.second": "3000000"})
+        self.create()
+        self.write_remote(1, count=320)
+        for consumers in (64, 320):
+            with ThreadPoolExecutor(consumers) as threads:
+                served = threads.map(lambda offset: bool(self.fetch(offset, wait_ms=600_000)[1]["Records"]), range(consumers))
+                self.assertEqual(sum(served), consumers)
 
     def test_the_fetch_quota_can_change_at_run_time(self):
         self.start()

@@ -271,6 +271,8 @@ class Decider {
     progress.own_moves = std::ssize(decision_.own) + copies_started_;
     progress.remaining_bytes += seen_.plan.totals.bytes + backlog_.bytes;
     progress.notes = seen_.plan.notes;
+    // The next rebalance counts its bytes from zero.
+    if (progress.state == BalanceState::kBalanced) memory_.watch = {};
     if (progress.remaining_moves > 0 && !seen_.sizes.partitions.empty()) {
       progress.copied_bytes = memory_.watch.copied_bytes();
       if (progress.running_moves > 0) progress.bytes_per_second = memory_.watch.copy_rate();

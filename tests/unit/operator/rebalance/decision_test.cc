@@ -129,6 +129,16 @@ TEST_F(Decisions, EstimateFromTheThrottleUntilTheCopyingIsSlower) {
   EXPECT_EQ(measured.remaining_seconds, 180);
 }
 
+TEST_F(Decisions, CountTheCopiedBytesOfEachRebalanceFromZero) {
+  add_brokers(2);
+  add_topic("a", 2, 1);
+  const PartitionMove move = decide().starts.at(0);
+  layout.topics["a"].at(static_cast<std::size_t>(move.partition)) = {1, {1}, {1}, {}, {}};
+  ASSERT_EQ(decide().progress.state, BalanceState::kBalanced);
+  request.leaving = {1};
+  EXPECT_EQ(decide().progress.copied_bytes, 0);
+}
+
 TEST_F(Decisions, KeepAMoveWhoseOnlyInSyncReplicaIsNew) {
   add_brokers(3);
   layout.topics["a"] = {{1, {1, 2, 3, 4}, {1}, {1, 2}, {3, 4}}};

@@ -21,6 +21,10 @@ enum class Limit : std::uint8_t {
   kDiskReads,
   kRemoteReads,
   kRemoteFetchQuota,
+  kProducerIds,
+  kTlsHandshakes,
+  kPasswordChecks,
+  kControllerForwarding,
 };
 
 struct LimitDescription {
@@ -47,6 +51,14 @@ inline constexpr LimitDescription kLimits[] = {
      "Replay fewer partitions at a time, or add brokers", true},
     {Limit::kRemoteFetchQuota, "remote_fetch_quota", "remote.log.manager.fetch.max.bytes.per.second",
      "reads from tiered storage", "Raise the quota", true},
+    {Limit::kProducerIds, "producer_ids", "penstock.producer.ids.max", "the first batches of new producers",
+     "Make applications reuse their producers, or give the broker more memory"},
+    {Limit::kTlsHandshakes, "tls_handshakes", "", "new TLS connections",
+     "Make clients reuse their connections, or give the broker more CPU"},
+    {Limit::kPasswordChecks, "password_checks", "", "SASL/PLAIN authentications",
+     "Search the broker's log for \"Failed authentication\", and correct the passwords of those clients"},
+    {Limit::kControllerForwarding, "controller_forwarding", "", "admin requests",
+     "Send fewer admin requests with more topics in each, and check the latency of the controllers' disks"},
 };
 
 inline constexpr std::string_view kLimitDelayMetric = "penstock_limit_delay_seconds_total";

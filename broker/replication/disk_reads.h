@@ -76,6 +76,7 @@ struct DiskReads {
   // Of `threads` that may block. Only where nearly every kind is in full use does a flush wait, for one of
   // them to end and not for those behind it.
   void share(std::size_t threads) {
+    replays.set_max(threads * 2 / 5);
     consumers.set_max(threads * 3 / 10);
     for (ReadPlaces* kind : {&followers, &loads, &truncations}) kind->set_max(threads / 5);
     for (ReadPlaces* kind : {&wakes, &standbys}) kind->set_max(threads / 10);
@@ -92,6 +93,8 @@ struct DiskReads {
   ReadPlaces loads{2};            // Of coordinators.
   ReadPlaces truncations{2};      // May look through a whole segment, each.
   ReadPlaces wakes{1};            // Of logs, for an append: a block each.
+  // A coordinator that loads holds one of these until it has replayed what it read, which bounds the memory.
+  ReadPlaces replays{4};
   // Of those who follow a coordinator's log, with what they do about it. They wait while others load.
   ReadPlaces standbys{1};
   std::atomic<int> loads_running = 0;

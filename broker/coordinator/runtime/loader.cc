@@ -24,14 +24,13 @@ namespace {
 // A batch is at most message.max.bytes; compressed offsets shrink well, so allow much more.
 constexpr std::size_t kDecompressedBytesMax = 256 << 20;
 constexpr std::int16_t kHighestCompressionId = 4;
+// An entry can take more memory than its record, and each thread's allocator keeps what it once needed.
+constexpr std::size_t kPendingEntriesMax = 15'000;
 // No load takes so long. Where deletions are kept for less, it would begin anew for ever.
 constexpr std::int64_t kDeletionsKeptMinMs = 600'000;
 
-}  // namespace
-
 // Replays the log, one piece after the other. Consumers commit the same few offsets again and again: of what
-// follows each other under one key only the last is decoded, as if the log had been compacted. One for all
-// pieces: it keeps the memory that it needs for one.
+// follows each other under one key only the last is decoded, as if the log had been compacted.
 class LogReplay {
  public:
   explicit LogReplay(Shard& shard) : shard_(shard) {}
@@ -46,8 +45,7 @@ class LogReplay {
     return done;
   }
   kafka::Offset replayed() const { return replayed_; }
-  // Since the last call.
-  std::uint64_t take_count() { return std::exchange(count_, 0); }
+  std::uint64_t count() const { return count_; }
 
  private:
   struct Entry {
@@ -67,6 +65,7 @@ class LogReplay {
       if (batch->last_offset() < from) continue;
       TRY(replay(*batch));
       next_ = batch->next_offset();
+      if (entries_.size() >= kPendingEntriesMax) TRY(flush());
       if (entries_.empty()) replayed_ = next_;
     }
   }
@@ -150,11 +149,12 @@ class LogReplay {
   std::uint64_t count_ = 0;
 };
 
+}  // namespace
+
 ShardLoader::ShardLoader(Parts parts) : parts_(std::move(parts)) {}
 ShardLoader::~ShardLoader() = default;
 
 void ShardLoader::forget() {
-  replay_.reset();
   shard_.reset();
   history_ = 0;
 }
@@ -185,11 +185,12 @@ aio::Task<> ShardLoader::begin_anew(const CoordinatorLog::Bounds& log, std::int6
 // Called on the blocking pool, while the task waits that made it.
 CoordinatorLog::Consumer ShardLoader::replay_from(kafka::Offset from, std::int64_t wall_ms) {
   if (!shard_) shard_ = parts_.make_shard();
-  if (!replay_) replay_ = std::make_unique<LogReplay>(*shard_);
   return [this, from, wall_ms](base::ByteSpan batches) -> base::Result<> {
-    auto replayed = replay_->replay(batches, from, wall_ms);
-    position_ = replay_->replayed();
-    record_count_ += replay_->take_count();
+    // Its buffers must not outlive the piece, because all partitions load at the same time.
+    LogReplay replay(*shard_);
+    auto replayed = replay.replay(batches, from, wall_ms);
+    position_ = replay.replayed();
+    record_count_ += replay.count();
     return replayed;
   };
 }
@@ -201,9 +202,7 @@ aio::Task<base::Result<bool>> ShardLoader::advance() {
   const kafka::Offset from = position_;
   const CoordinatorLog::Consumer replay = replay_from(from, wall_ms);
   if (from < log.end) CO_TRY(co_await parts_.log.read(from, parts_.buffer_bytes, replay));
-  if (position_ > from) co_return true;
-  replay_.reset();  // Or only what compaction has removed is left.
-  co_return false;
+  co_return position_ > from;
 }
 
 aio::Task<base::Result<bool>> ShardLoader::follow(aio::CancelToken hurry) {
@@ -216,7 +215,6 @@ aio::Task<base::Result<bool>> ShardLoader::follow(aio::CancelToken hurry) {
     CO_TRY(co_await parts_.log.read_committed(from, parts_.buffer_bytes, replay_from(from, wall_ms), hurry));
   }
   seen_ = position_ > from ? position_ : log.end;  // Compaction has removed what was there.
-  replay_.reset();                                 // Many follow, and few at a time.
   const bool has_more = seen_ < log.end;
   if (!has_more) whole_ms_ = wall_ms;
   co_return has_more;

@@ -28,7 +28,6 @@
 
 namespace penstock::coordinator {
 
-class LogReplay;
 class Shard;
 
 class ShardLoader {
@@ -73,11 +72,10 @@ class ShardLoader {
 
   const Parts parts_;
   std::unique_ptr<Shard> shard_;
-  std::unique_ptr<LogReplay> replay_;  // Keeps the memory that it needs for a piece.
-  kafka::Offset position_{0};          // All below is replayed.
-  kafka::Offset seen_{0};              // A standby has found nothing between that and this.
-  std::uint64_t history_ = 0;          // Of the log. 0: none of it is replayed.
-  std::int64_t whole_ms_ = 0;          // When it last had all that there was, or began.
+  kafka::Offset position_{0};  // All below is replayed.
+  kafka::Offset seen_{0};      // A standby has found nothing between that and this.
+  std::uint64_t history_ = 0;  // Of the log. 0: none of it is replayed.
+  std::int64_t whole_ms_ = 0;  // When it last had all that there was, or began.
   std::uint64_t record_count_ = 0;
 };
 

@@ -170,9 +170,12 @@ aio::Task<base::Result<>> PartitionCoordinatorLog::read(kafka::Offset from, std:
                                                         Consumer consume) {
   CO_TRY(find_led("read"));
   replication::DiskReads* reads = set_.disk_reads();
-  if (reads != nullptr) ++reads->loads_running;
+  if (reads == nullptr) co_return co_await read_all(from, bytes_max, std::move(consume));
+  CO_TRY(co_await reads->replays.enter(set_.reactor(), base::MonoTime::max(), closed_.token()));
+  ++reads->loads_running;
   auto done = co_await read_all(from, bytes_max, std::move(consume));
-  if (reads != nullptr) --reads->loads_running;
+  --reads->loads_running;
+  reads->replays.leave();
   co_return done;
 }
 

@@ -1,6 +1,8 @@
 #include "broker/server/subsystems/groups.h"
 
+#include <algorithm>
 #include "broker/server/config/group_configs.h"
+#include "broker/server/config/process_limits.h"
 #include "broker/server/env/logger.h"
 
 namespace penstock::server {
@@ -13,8 +15,10 @@ base::Result<> GroupSubsystem::load() {
 }
 
 base::Result<> GroupSubsystem::open() {
+  const std::int64_t member_bytes_max =
+      std::min(coordinator::GroupTable::kMemberBytesMax, static_cast<std::int64_t>(available_memory() / 2));
   groups_ = std::make_unique<coordinator::GroupCoordinators>(
-      coordinator::GroupEnvironment{config_, protocols_, node().metadata->images()},
+      coordinator::GroupEnvironment{config_, protocols_, node().metadata->images(), member_bytes_max},
       node().environment->random());
   node().services.groups = groups_.get();
   return {};

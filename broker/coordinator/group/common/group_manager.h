@@ -46,6 +46,7 @@ struct GroupEnvironment {
   const GroupConfig& config;
   const metadata::GroupProtocolConfig& protocols;
   const metadata::ImageSource& images;
+  std::int64_t member_bytes_max = GroupTable::kMemberBytesMax;
 };
 
 // The managers of one shard share these.

@@ -27,7 +27,8 @@ class GroupTable {
   static constexpr std::int64_t kMemberBytesMax = 512LL << 20;
 
   // All shards of a broker share `member_bytes`, which outlives them.
-  explicit GroupTable(SharedBytes::Total& member_bytes) : broker_bytes_(member_bytes) {}
+  explicit GroupTable(SharedBytes::Total& member_bytes, std::int64_t member_bytes_max = kMemberBytesMax)
+      : broker_bytes_(member_bytes), member_bytes_max_(member_bytes_max) {}
 
   Group* find(std::string_view group_id) const {
     const auto found = groups_.find(group_id);
@@ -52,7 +53,7 @@ class GroupTable {
 
   bool is_full() const { return groups_.size() >= kGroupsMax; }
   bool has_room_for(std::int64_t bytes) const {
-    return bytes <= 0 || broker_bytes_ + bytes <= kMemberBytesMax;
+    return bytes <= 0 || broker_bytes_ + bytes <= member_bytes_max_;
   }
   // Returns the total that a new group counts its members in.
   SharedBytes::Total& member_bytes() { return is_active_ ? broker_bytes_ : standby_bytes_; }
@@ -67,6 +68,7 @@ class GroupTable {
 
  private:
   SharedBytes::Total& broker_bytes_;
+  std::int64_t member_bytes_max_;
   SharedBytes::Total standby_bytes_ = 0;
   bool is_active_ = false;
   Groups groups_;

@@ -2,6 +2,7 @@
 #include "broker/coordinator/group/group_coordinators.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -281,6 +282,65 @@ TEST_F(Coordinator, GroupsAreRoutedToTheirShards) {
   scheduler.run_for(base::milliseconds(100));
   EXPECT_TRUE(is_done);
 }
+
+aio::Task<> count_commit(Coordinator& test, std::map<ErrorCode, std::size_t>& outcomes) {
+  const auto response = co_await test.coordinator->ask(test.caller, commit_request("g", 5));
+  ++outcomes[static_cast<ErrorCode>(response.topics[0].partitions[0].error_code)];
+}
+
+struct CoordinatorOverload : Coordinator, ::testing::WithParamInterface<std::size_t> {};
+
+TEST_P(CoordinatorOverload, FinishesWhatItAdmittedAndRejectsTheRestAsRetriable) {
+  partition.commits_at_once = false;
+  start();
+  std::map<ErrorCode, std::size_t> outcomes;
+  for (std::size_t i = 0; i < GetParam() * ShardHost::kWaitingMax; ++i)
+    aio::start_detached(count_commit(*this, outcomes));
+  log->commit_all();
+  scheduler.run_for(base::milliseconds(1));
+  aio::start_detached(count_commit(*this, outcomes));
+  log->commit_all();
+  scheduler.run_for(base::milliseconds(1));
+  EXPECT_EQ(outcomes[ErrorCode::kNone], ShardHost::kWaitingMax + 1);
+  EXPECT_EQ(outcomes[ErrorCode::kCoordinatorNotAvailable], (GetParam() - 1) * ShardHost::kWaitingMax);
+  stop();
+}
+
+TEST_P(CoordinatorOverload, AbandonedJoinsBlockOnlyTheirGroupAndExpire) {
+  constexpr std::size_t kPendingMax = 10'000;
+  start();
+  const auto is_admitted = [this](const std::string& group) {
+    std::optional<kafka::JoinGroupResponse> joined;
+    aio::start_detached(
+        testing::keep(coordinator->ask({"client", "127.0.0.1", 5}, join_request(group)), joined));
+    scheduler.run_for({});
+    return joined.value().error_code == kafka::to_wire(ErrorCode::kMemberIdRequired);
+  };
+  for (std::size_t i = 0; i < GetParam() * kPendingMax; ++i) ASSERT_EQ(is_admitted("g"), i < kPendingMax);
+  EXPECT_TRUE(is_admitted("other"));
+  scheduler.run_for(base::seconds(11));
+  EXPECT_TRUE(is_admitted("g"));
+  stop();
+}
+
+TEST_P(CoordinatorOverload, MembersStayWithinTheirMemoryAndFreeItWhenTheyExpire) {
+  member_bytes_max = 105'000;
+  start();
+  for (int round = 0; round < 2; ++round) {
+    std::vector<std::optional<kafka::JoinGroupResponse>> joined(10 * GetParam());
+    for (auto& response : joined) {
+      kafka::JoinGroupRequest request = join_request("g");
+      request.protocols[0].metadata.resize(10'000);
+      run(coordinator->ask(caller, std::move(request)), response);
+    }
+    EXPECT_LE(member_bytes, member_bytes_max);
+    scheduler.run_for(base::seconds(120));
+    EXPECT_EQ(std::ranges::count(joined, 0, [](const auto& each) { return each.value().error_code; }), 10);
+  }
+  stop();
+}
+
+INSTANTIATE_TEST_SUITE_P(TimesCapacity, CoordinatorOverload, ::testing::Values(2U, 10U));
 
 }  // namespace
 }  // namespace penstock::coordinator::group_coordinators_test

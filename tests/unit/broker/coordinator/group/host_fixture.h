@@ -58,7 +58,9 @@ class Coordinator : public ::testing::Test {
     log = opened.get();
     coordinator = std::make_unique<HostOf<GroupShard>>(
         ShardHost::Parts{reactor, std::move(opened), kind, 7}, [this](RecordWriter& writer) {
-          return std::make_unique<GroupShard>(in_empty_cluster(config), writer, member_bytes);
+          GroupEnvironment environment = in_empty_cluster(config);
+          environment.member_bytes_max = member_bytes_max;
+          return std::make_unique<GroupShard>(environment, writer, member_bytes);
         });
   }
   void start() {
@@ -89,6 +91,7 @@ class Coordinator : public ::testing::Test {
   aio::SimReactor reactor{scheduler};
   GroupConfig config;
   std::atomic<std::int64_t> member_bytes = 0;
+  std::int64_t member_bytes_max = GroupTable::kMemberBytesMax;
   base::SeededRandom random{7};
   MemoryPartition partition;
   const ShardKind kind{.topic = kOffsetsTopic, .entries = "groups", .load_buffer_bytes = 1 << 20};

@@ -37,17 +37,16 @@ base::Result<bool> has_snapshot(const storage::Segment& segment) {
   const auto content =
       base::read_file(segment.log_files()->disk, snapshot_path(segment), storage::kSideFileBytesMax);
   if (!content && content.error().code() != base::Errc::kNotFound) return base::fail(content.error());
-  return content && storage::ProducerState(INT64_MAX).load_snapshot(*content, segment.base());
+  return content && storage::ProducerState::of_open_transactions().load_snapshot(*content, segment.base());
 }
 
-// storage::producers_before() assumes that nothing precedes the first local segment.
-base::Result<storage::ProducerState> proven_producers_before(const storage::LogView& view,
-                                                             std::size_t index) {
+// storage::snapshot_before() assumes that nothing precedes the first local segment.
+base::Result<base::Bytes> proven_snapshot_before(const storage::LogView& view, std::size_t index) {
   bool is_known = view.segment(0)->base() <= view.log_start;
   for (std::size_t i = index + 1; !is_known && i-- > 0;) {
     TRY_ASSIGN(is_known, has_snapshot(*view.segment(i)));
   }
-  if (is_known) return storage::producers_before(view, index);
+  if (is_known) return storage::snapshot_before(view, index);
   return base::fail(base::Errc::kCorrupt,
                     fmt::format("the open transactions are unknown, because {} is missing or corrupt",
                                 snapshot_path(*view.segment(0))));
@@ -83,13 +82,13 @@ base::Result<IndexFiles> read_index_files(const storage::LogView& view, const Li
   TRY_ASSIGN(const storage::OpenSegmentPtr open, segment.open());
   TRY_ASSIGN(const storage::TimeIndex times, segment.times());
   TRY_ASSIGN(const storage::AbortedList aborted, segment.aborted());
-  TRY_ASSIGN(const storage::ProducerState producers, proven_producers_before(view, index + 1));
+  TRY_ASSIGN(base::Bytes snapshot, proven_snapshot_before(view, index + 1));
   storage::LeaderEpochCache epochs = lineage.epochs;
   epochs.truncate_from_end(view.end_of(index));
   const std::string checkpoint = epochs.encode();
   return IndexFiles{.offsets = open->offsets.encode(),
                     .times = times.encode(),
-                    .producer_snapshot = producers.encode_snapshot(),
+                    .producer_snapshot = std::move(snapshot),
                     .leader_epochs = {checkpoint.begin(), checkpoint.end()},
                     .transactions = storage::encode_aborted(aborted)};
 }
@@ -99,9 +98,8 @@ base::Result<> ensure_producer_snapshots(const storage::LogView& view, Offset un
     const storage::Segment& segment = *view.segment(i);
     TRY_ASSIGN(const bool is_there, has_snapshot(segment));
     if (is_there) continue;
-    TRY_ASSIGN(const storage::ProducerState producers, proven_producers_before(view, i));
-    TRY(base::write_file_atomically(segment.log_files()->disk, snapshot_path(segment),
-                                    producers.encode_snapshot()));
+    TRY_ASSIGN(const base::Bytes snapshot, proven_snapshot_before(view, i));
+    TRY(base::write_file_atomically(segment.log_files()->disk, snapshot_path(segment), snapshot));
   }
   return {};
 }

@@ -20,7 +20,7 @@ base::Result<base::ByteSpan> index_bytes(base::ByteSpan object, const IndexRange
 }
 
 std::optional<Offset> find_resolved_until(base::ByteSpan snapshot, Offset end) {
-  storage::ProducerState producers(INT64_MAX);
+  auto producers = storage::ProducerState::of_open_transactions();
   if (!producers.load_snapshot(snapshot, end)) return std::nullopt;
   return producers.first_unstable_offset().value_or(end);
 }

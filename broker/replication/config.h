@@ -131,6 +131,15 @@ struct ReplicationConfig : base::ConfigSection {
       {.min = 1},
       base::Update::kReadOnly,
       "How often the broker checks for expired producer IDs."};
+  base::TuningKey<std::int64_t> producer_ids_max{
+      this,
+      "penstock.producer.ids.max",
+      0,
+      {.min = 0},
+      base::Update::kReadOnly,
+      "The number of producer IDs, summed over all partitions, above which the broker evicts idle producers "
+      "and "
+      "delays new ones. 0 means one for every 4 KiB of the memory limit."};
   base::Key<bool> is_partition_verified{
       this,
       "transaction.partition.verification.enable",

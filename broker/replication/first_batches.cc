@@ -28,8 +28,7 @@ void RefusedFirstBatches::add(FirstBatch batch, base::MonoTime now) {
 
 bool knows_producer(Partition& partition, base::ByteSpan records) {
   const auto batch = kafka::RecordBatchView::parse_header(records);
-  return batch && std::ranges::count(partition.log().producers(), batch->producer_id(),
-                                     &storage::ActiveProducer::id) > 0;
+  return batch && partition.log().has_producer(batch->producer_id());
 }
 
 bool RefusedFirstBatches::would_overtake(base::ByteSpan records, Partition& partition, base::MonoTime now) {

@@ -289,8 +289,7 @@ class Partition {
   void offer_isr(std::vector<IsrMember> isr);
   base::Result<> check_leader_batches(base::ByteSpan records) const;
   base::Result<bool> drop_last_batch_above(kafka::LeaderEpoch epoch);
-  base::Result<> append_behind_start(base::ByteSpan records, kafka::Offset leader_start,
-                                     std::int64_t wall_ms);
+  base::Result<> append_behind_start(const LeaderData& data, std::int64_t wall_ms);
   void refuse_leadership(const LocalReplica& replica);
   base::Result<> keep(base::Result<> done);
   bool is_in_checkpoints(kafka::Offset end) const;

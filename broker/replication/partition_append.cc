@@ -168,6 +168,7 @@ AppendOutcome Partition::append_validated(std::span<std::uint8_t> batch, const A
   outcome.end_offset = appended->last_offset + 1;
   outcome.log_append_time_ms = appended->log_append_time_ms;
   outcome.log_start_offset = appended->log_start_offset;
+  outcome.delay_ms = appended->delay_ms;
   if (!appended->is_duplicate) {
     bytes_not_announced_ += appended->bytes;
     if (!flush_gate_ && log_->is_flush_due(wall_ms)) flush_gate_ = end_before;

@@ -120,10 +120,10 @@ base::Result<bool> Partition::drop_last_batch_above(LeaderEpoch epoch) {
 
 // The leader's log start lies inside a batch (DeleteRecords), so its first batch begins before our empty log
 // does.
-base::Result<> Partition::append_behind_start(base::ByteSpan records, Offset leader_start,
-                                              std::int64_t wall_ms) {
+base::Result<> Partition::append_behind_start(const LeaderData& data, std::int64_t wall_ms) {
+  const Offset leader_start = data.log_start_offset;
   const Offset start = log_->log_start_offset();
-  kafka::BatchCursor cursor(records);
+  kafka::BatchCursor cursor(data.records);
   TRY_ASSIGN(const auto first, cursor.next());
   const Offset end = log_->log_end_offset();
   const bool is_cut_inside = first && start < end && first->base_offset() < leader_start &&
@@ -134,7 +134,7 @@ base::Result<> Partition::append_behind_start(base::ByteSpan records, Offset lea
                          first->last_offset() >= start;
   if (is_behind) TRY(log_->begin_anew(first->base_offset(), DeletionReason::kLeaderLogStart));
   const Offset end_before = log_->log_end_offset();
-  auto appended = log_->append_as_follower(records, wall_ms);
+  auto appended = log_->append_as_follower(data.records, wall_ms, data.high_watermark);
   if (is_behind) {
     // Without the checkpoint, the log would start at that batch after a crash.
     is_truncation_unsaved_ = true;
@@ -156,7 +156,7 @@ base::Result<> Partition::append_from_leader(const LeaderData& data, std::int64_
                drop_last_batch_above(first ? first->leader_epoch() : kafka::kNoLeaderEpoch));
     if (is_dropped) return {};
     TRY(check_leader_batches(data.records));
-    TRY(keep(append_behind_start(data.records, data.log_start_offset, wall_ms)));
+    TRY(keep(append_behind_start(data, wall_ms)));
   }
   const bool is_rejoining = end_on_trust_ != kafka::kNoOffset;
   // From now on others may count on this replica for that batch.

@@ -14,6 +14,7 @@
 #include "broker/replication/logger.h"
 #include "broker/replication/shard.h"
 #include "broker/storage/active_file.h"
+#include "broker/storage/producer_budget.h"
 #include "broker/storage/segment_cache.h"
 #include "broker/storage/tail_cache.h"
 
@@ -111,6 +112,7 @@ ReplicaManager::ReplicaManager(kafka::NodeId self, const ReplicationConfig& conf
     : self_(self),
       config_(config),
       logs_(logs),
+      producer_budget_(std::make_shared<storage::ProducerBudget>(INT64_MAX)),
       tail_cache_budget_(std::make_shared<storage::TailCacheBudget>(config.tail_cache_bytes_max())),
       segment_cache_(std::make_shared<storage::SegmentCache>(
           old_segments_max(), static_cast<std::size_t>(config.index_cache_bytes_max()))) {
@@ -394,6 +396,8 @@ aio::Task<base::Result<storage::LogOptions>> ReplicaManager::prepare_log(aio::Re
   options.config = hosted.settings.log;
   options.is_config_current = is_present;
   options.producer_id_expiration_ms = config_.producer_id_expiration_ms();
+  options.producer_budget = producer_budget_;
+  options.opened_ms = home.wall_ms();
   options.has_other_replicas = hosted.replica.replicas.size() > 1;
   options.tail_cache_budget = tail_cache_budget_;
   options.segment_cache = segment_cache_;
@@ -421,6 +425,7 @@ aio::Task<base::Result<storage::LogOptions>> ReplicaManager::prepare_log(aio::Re
     // Also when it cannot be opened now.
     on_disk_[name] = {.topic_id = topic_id};
   }
+  producer_budget_->set_log_count(on_disk_.size());
   co_return options;
 }
 

@@ -36,6 +36,7 @@
 
 namespace penstock::storage {
 class ActiveFiles;
+class ProducerBudget;
 class SegmentCache;
 class TailCacheBudget;
 }  // namespace penstock::storage
@@ -101,6 +102,8 @@ class ReplicaManager {
   kafka::NodeId self() const { return self_; }
   const ReplicationConfig& config() const { return config_; }
   const storage::LogDirectory& logs() const { return logs_; }
+  // The budget has no limit until one is set. Any thread may use it.
+  storage::ProducerBudget& producer_budget() { return *producer_budget_; }
   std::size_t reactor_count() const { return shards_.size(); }
   std::size_t owner(const PartitionKey& key) const { return stable_hash(key) % shards_.size(); }
   // Touched only on its reactor.
@@ -250,6 +253,7 @@ class ReplicaManager {
   const kafka::NodeId self_;
   const ReplicationConfig& config_;
   storage::LogDirectory& logs_;
+  std::shared_ptr<storage::ProducerBudget> producer_budget_;
   std::shared_ptr<storage::TailCacheBudget> tail_cache_budget_;
   std::shared_ptr<storage::SegmentCache> segment_cache_;  // Of old segments that are read.
   ReplicationQuotas quotas_;

@@ -162,6 +162,7 @@ aio::Task<> ReplicaManager::look_after_idle_once(Shard& shard) {
   for (const PartitionKey& key : shard.set.keys()) {
     if (shard.stopping.is_cancelled()) co_return;
     Partition* partition = shard.set.find(key);
+    if (partition != nullptr) partition->log().fit_producer_budget(shard.reactor->wall_ms());
     const bool may_rest =
         partition != nullptr && partition->look_after_idle(shard.active_files->are_scarce());
     co_await shard.set.run_flushes(key);

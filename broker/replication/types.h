@@ -141,6 +141,7 @@ struct AppendOutcome {
   std::string message;
   bool is_flush_pending = false;        // flush.messages asks for stable storage before the answer.
   bool is_acks_one_replicated = false;  // It has acks=1, and a follower could replace its leader.
+  std::int32_t delay_ms = 0;            // The producer is new, and the broker has too many.
   std::size_t unpacked_bytes = 0;
   bool takes_long = false;  // Nothing was appended: check beside the reactor, then append_checked().
 

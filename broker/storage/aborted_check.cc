@@ -21,7 +21,7 @@ base::Result<> AbortedCheck::begin() {
   const bool is_loaded = content && producers_.load_snapshot(*content, segment_->base());
   is_known_ = is_loaded || where_.i == 0;
   if (is_known_ || is_index_whole_) return {};
-  auto before = producers_before(where_.view, where_.i);
+  auto before = transactions_before(where_.view, where_.i);
   if (!before && before.error().code() == Errc::kLimitExceeded) return base::fail(before.error());
   is_known_ = before.has_value();
   if (before) producers_ = std::move(*before);

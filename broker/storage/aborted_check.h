@@ -47,7 +47,7 @@ class AbortedCheck {
   bool is_index_whole_ = false;
   bool has_begun_ = false;
   bool is_known_ = true;  // Which transactions were open at the beginning.
-  ProducerState producers_{INT64_MAX};
+  ProducerState producers_ = ProducerState::of_open_transactions();
   AbortedList aborted_;
   std::vector<bool> is_optional_;  // Where compaction may have left nothing of it but the marker.
   // For each of them where the next transaction of another producer began; -1: nowhere here.

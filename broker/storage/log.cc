@@ -92,6 +92,13 @@ void Log::set_cleaned_until(std::optional<Offset> offset) { state_->cleaned_unti
 LastOfProducers Log::last_of_producers() const { return state_->producers.last_of_each(); }
 
 void Log::expire_producers(std::int64_t now_ms) { state_->producers.expire(now_ms); }
+void Log::fit_producer_budget(std::int64_t now_ms) {
+  state_->producers.set_time(now_ms);
+  state_->producers.fit_budget();
+}
+bool Log::has_producer(kafka::ProducerId producer_id) const {
+  return state_->producers.find(producer_id) != nullptr;
+}
 std::size_t Log::producer_count() const { return state_->producers.size(); }
 bool Log::has_open_transaction(kafka::ProducerId producer_id) const {
   return state_->producers.has_open_transaction(producer_id);

@@ -23,19 +23,21 @@ struct Span {
   std::int64_t max_timestamp = kafka::kNoTimestamp;
 };
 
-void apply_producers(LogState& s, const RecordBatchView& batch, std::int64_t now_ms) {
+void apply_producers(LogState& s, const RecordBatchView& batch, std::int64_t now_ms, Offset new_from) {
   if (!s.options.has_producer_state) return;
-  if (auto aborted = s.producers.apply(batch, now_ms)) s.active.add_aborted(*aborted);
+  s.producers.set_time(now_ms);
+  if (auto aborted = s.producers.apply(batch, now_ms, batch.base_offset() >= new_from))
+    s.active.add_aborted(*aborted);
 }
 
 // The batches are in the file, behind what it had.
-void account(LogState& s, base::ByteSpan batches, std::int64_t now_ms) {
+void account(LogState& s, base::ByteSpan batches, std::int64_t now_ms, Offset new_from) {
   BatchCursor cursor(batches);
   for (auto batch = cursor.next(); batch && *batch; batch = cursor.next()) {
     const RecordBatchView& view = **batch;
     const LogOffsetMetadata where{view.base_offset(), s.active.base(), s.active.size_bytes()};
     s.active.add(view);
-    apply_producers(s, view, now_ms);
+    apply_producers(s, view, now_ms, new_from);
     s.epochs.assign(view.leader_epoch(), view.base_offset());
     s.tail.append(view.bytes(), where, view.last_offset());
     s.log_end = view.next_offset();
@@ -134,6 +136,8 @@ base::Result<AppendInfo> Log::append_as_leader(std::span<std::uint8_t> batches, 
     if (!s.options.has_producer_state || !view.has_producer_id()) continue;
     const ProducerVerdict verdict = s.producers.validate(view, how);
     if (verdict.error != ErrorCode::kNone) return refusal(verdict.error, verdict.message);
+    if (verdict.is_new_producer)
+      info.delay_ms = static_cast<std::int32_t>(s.producers.pace_new_producer_ms(how.now_ms));
     if (verdict.duplicate) {
       info.is_duplicate = true;
       info.base_offset = verdict.duplicate->first_offset();
@@ -143,10 +147,11 @@ base::Result<AppendInfo> Log::append_as_leader(std::span<std::uint8_t> batches, 
       return info;
     }
   }
-  return append_checked(batches, how.now_ms, std::move(info));
+  return append_checked(batches, how.now_ms, Offset{0}, std::move(info));
 }
 
-base::Result<AppendInfo> Log::append_as_follower(base::ByteSpan batches, std::int64_t now_ms) {
+base::Result<AppendInfo> Log::append_as_follower(base::ByteSpan batches, std::int64_t now_ms,
+                                                 Offset new_from) {
   TRY(state_->check_usable());
   if (state_->truncation) TRY(finish_truncation());
   TRY_ASSIGN(const Replicated whole, check_replicated(batches, state_->log_end));
@@ -159,10 +164,11 @@ base::Result<AppendInfo> Log::append_as_follower(base::ByteSpan batches, std::in
     nothing.log_start_offset = state_->log_start;
     return nothing;
   }
-  return append_checked(batches.first(whole.bytes), now_ms, {});
+  return append_checked(batches.first(whole.bytes), now_ms, new_from, {});
 }
 
-base::Result<AppendInfo> Log::append_checked(base::ByteSpan batches, std::int64_t now_ms, AppendInfo info) {
+base::Result<AppendInfo> Log::append_checked(base::ByteSpan batches, std::int64_t now_ms, Offset new_from,
+                                             AppendInfo info) {
   LogState& s = *state_;
   const Span span = span_of(batches);
   const auto bytes = static_cast<std::int64_t>(batches.size());
@@ -184,7 +190,7 @@ base::Result<AppendInfo> Log::append_checked(base::ByteSpan batches, std::int64_
   }
   s.flushed.note_append(s.log_end, bytes, now_ms);
   s.active.note_append(now_ms);
-  account(s, batches, now_ms);
+  account(s, batches, now_ms, new_from);
   s.queue(s.active.write_back());
   s.queue(s.active.preallocate(s.config));
 

@@ -38,7 +38,6 @@ base::Result<> LogCopy::append(base::ByteSpan batches) {
     }
     if (first_ms_ < 0) first_ms_ = batch->max_timestamp();
     if (const auto aborted = producers_.apply(*batch)) writer_->add_aborted(*aborted);
-    producers_.on_high_watermark(batch->next_offset());  // Otherwise it remembers every finished transaction.
     epochs_.assign(batch->leader_epoch(), batch->base_offset());
     pending_.insert(pending_.end(), batch->bytes().begin(), batch->bytes().end());
     end_ = batch->next_offset();

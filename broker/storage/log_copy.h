@@ -61,7 +61,8 @@ class LogCopy {
   std::optional<SegmentWriter> writer_;
   base::Bytes pending_;                          // These batches go to the writer in one write.
   std::int64_t first_ms_ = kafka::kNoTimestamp;  // The first timestamp in the writer's segment.
-  ProducerState producers_{INT64_MAX};           // It derives the index of aborted transactions.
+  ProducerState producers_ =
+      ProducerState::of_open_transactions();  // It derives the index of aborted transactions.
   LeaderEpochCache epochs_;
   std::vector<SegmentPtr> segments_;
 };

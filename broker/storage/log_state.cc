@@ -21,7 +21,7 @@ LogState::LogState(LogOptions o)
       changes(std::make_shared<SegmentChanges>(files)),
       config(options.config),
       epochs(files),
-      producers(options.producer_id_expiration_ms),
+      producers(options.producer_id_expiration_ms, options.producer_budget, options.opened_ms),
       snapshots(files),
       tail(options.tail_cache_bytes_max, options.tail_cache_budget) {
   files->index_interval_bytes = config.index_interval_bytes;

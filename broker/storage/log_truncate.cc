@@ -52,7 +52,8 @@ Truncation::Plan plan_for(LogState& s, Offset offset, DeletionReason reason) {
           .has_producer_state = s.options.has_producer_state,
           // Unclean recovery relies on the last leader having no diverged records. Raft flushes its own log.
           .is_synced = reason == DeletionReason::kDivergence && !s.options.is_quorum_log,
-          .producer_id_expiration_ms = s.options.producer_id_expiration_ms};
+          .producers = s.producers.empty_copy(),
+          .high_watermark = std::min(s.high_watermark, offset)};
 }
 
 // The truncation swaps the files, creates the active segment and rebuilds the producers from the copy. The
@@ -149,7 +150,7 @@ base::Result<> Log::begin_after_remote(TieredStart start) {
                       fmt::format("log {} cannot continue at offset {}: it is not tiered, or ends later",
                                   s.options.directory, offset));
   }
-  TRY(ProducerState(INT64_MAX).load_snapshot(start.producer_snapshot, offset));
+  TRY(ProducerState::of_open_transactions().load_snapshot(start.producer_snapshot, offset));
   if (s.local_start < s.log_end)
     TRY(s.admit(DeletionReason::kLeaderLogStart, DeletionKind::kAll, s.local_start, s.log_end));
   Truncation::Plan plan = plan_for(s, offset, DeletionReason::kLeaderLogStart);

@@ -51,7 +51,8 @@ base::Result<> recall(const LogView& view, Offset snapshot, ProducerState& state
 }
 
 // Applies the batches of one segment from `from` on; returns the transactions that ended as aborted there.
-base::Result<std::vector<AbortedEntry>> replay(const Segment& segment, Offset from, ProducerState& state) {
+base::Result<std::vector<AbortedEntry>> replay(const Segment& segment, Offset from, Offset high_watermark,
+                                               ProducerState& state) {
   std::vector<AbortedEntry> aborted;
   TRY_ASSIGN(const OpenSegmentPtr open, segment.open());
   BatchScanner scanner(*open->file, open->offsets.lookup(from), segment.size_bytes(),
@@ -65,6 +66,7 @@ base::Result<std::vector<AbortedEntry>> replay(const Segment& segment, Offset fr
       TRY_ASSIGN(view, scanner.whole());
     }
     if (const auto entry = state.apply(view)) aborted.push_back(*entry);
+    state.on_high_watermark(high_watermark);
   }
 }
 
@@ -82,12 +84,29 @@ base::Result<SegmentPtr> amend(const Segment& segment, const std::vector<Aborted
   return segment.with_aborted(std::move(aborted));
 }
 
+// Advances the empty `state` to the start of segment `i`.
+base::Result<ProducerState> replay_until(const LogView& view, std::size_t i, ProducerState state) {
+  std::size_t from = i;
+  while (true) {
+    const LogFiles& files = *view.segment(from)->log_files();
+    const Offset base = view.segment(from)->base();
+    const auto content = base::read_file(files.disk, files.path(base, ".snapshot"), kSideFileBytesMax);
+    if (!content && content.error().code() == Errc::kLimitExceeded) return base::fail(content.error());
+    if (content && state.load_snapshot(*content, base)) break;
+    if (from == 0) break;  // Nothing before it counts.
+    --from;
+  }
+  for (; from < i; ++from)
+    TRY(replay(*view.segment(from), view.segment(from)->base(), Offset{INT64_MAX}, state));
+  return state;
+}
+
 }  // namespace
 
 base::Result<RebuiltProducers> rebuild_producers(const LogView& view, std::vector<Offset> snapshots,
-                                                 Offset snapshot_max, std::int64_t expiration_ms) {
+                                                 Offset snapshot_max, ProducerState empty) {
   LogFiles& files = *view.active->log_files();
-  RebuiltProducers result{.state = ProducerState(expiration_ms)};
+  RebuiltProducers result{.state = std::move(empty)};
   const Offset first = view.segment(0)->base();
   Offset from = first;
   std::sort(snapshots.begin(), snapshots.end());
@@ -129,7 +148,8 @@ base::Result<RebuiltProducers> rebuild_producers(const LogView& view, std::vecto
   result.snapshots = std::move(snapshots);
   for (std::size_t i = view.index_of(from); i < view.size() && from < view.log_end; ++i) {
     if (view.end_of(i) <= from) continue;
-    TRY_ASSIGN(std::vector<AbortedEntry> aborted, replay(*view.segment(i), from, result.state));
+    TRY_ASSIGN(std::vector<AbortedEntry> aborted,
+               replay(*view.segment(i), from, view.high_watermark, result.state));
     if (view.segment(i) == view.active) {
       result.aborted = std::move(aborted);
     } else {
@@ -141,21 +161,20 @@ base::Result<RebuiltProducers> rebuild_producers(const LogView& view, std::vecto
   return result;
 }
 
-base::Result<ProducerState> producers_before(const LogView& view, std::size_t i) {
-  ProducerState state(INT64_MAX);
-  std::size_t from = i;
-  while (true) {
-    const LogFiles& files = *view.segment(from)->log_files();
-    const Offset base = view.segment(from)->base();
-    const auto content = base::read_file(files.disk, files.path(base, ".snapshot"), kSideFileBytesMax);
-    if (!content && content.error().code() == Errc::kLimitExceeded) return base::fail(content.error());
-    if (content && state.load_snapshot(*content, base)) break;
-    state = ProducerState(INT64_MAX);
-    if (from == 0) break;  // Nothing before it counts.
-    --from;
-  }
-  for (; from < i; ++from) TRY(replay(*view.segment(from), view.segment(from)->base(), state));
-  return state;
+base::Result<ProducerState> transactions_before(const LogView& view, std::size_t i) {
+  return replay_until(view, i, ProducerState::of_open_transactions());
+}
+
+base::Result<base::Bytes> snapshot_before(const LogView& view, std::size_t i) {
+  const LogFiles& files = *view.segment(i)->log_files();
+  const Offset base = view.segment(i)->base();
+  auto content = base::read_file(files.disk, files.path(base, ".snapshot"), kSideFileBytesMax);
+  if (content && ProducerState::of_open_transactions().load_snapshot(*content, base)) return content;
+  constexpr std::int64_t kProducersMax = 100'000;
+  constexpr std::int64_t kAllIdleMs = INT64_MAX / 2;
+  ProducerState empty(INT64_MAX, std::make_shared<ProducerBudget>(kProducersMax), kAllIdleMs);
+  TRY_ASSIGN(const ProducerState state, replay_until(view, i, std::move(empty)));
+  return state.encode_snapshot();
 }
 
 }  // namespace penstock::storage

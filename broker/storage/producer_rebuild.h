@@ -22,12 +22,18 @@ struct RebuiltProducers {
   std::vector<SegmentPtr> amended;
 };
 
-// Snapshots above `snapshot_max` are not trusted. ERRORS: kIo, kCorrupt, kLimitExceeded, kConflict (stale).
+// The result has the limits of `empty`. Snapshots above `snapshot_max` are not trusted. ERRORS: kIo,
+// kCorrupt, kLimitExceeded, kConflict (stale).
 base::Result<RebuiltProducers> rebuild_producers(const LogView& view, std::vector<Offset> snapshots,
-                                                 Offset snapshot_max, std::int64_t expiration_ms);
+                                                 Offset snapshot_max, ProducerState empty);
 
-// What is known of producers where segment `i` of `view` begins: from the snapshot there, or an earlier one
-// and the batches since. Changes no file. ERRORS: kIo, kCorrupt, kLimitExceeded, kConflict (stale).
-base::Result<ProducerState> producers_before(const LogView& view, std::size_t i);
+// Returns the open transactions where segment `i` of `view` begins: from the snapshot there, or an earlier
+// one and the batches since. Changes no file. ERRORS: kIo, kCorrupt, kLimitExceeded, kConflict (stale).
+base::Result<ProducerState> transactions_before(const LogView& view, std::size_t i);
+
+// Returns the producer snapshot at the start of segment `i`. If its file is missing or corrupt, the result
+// has all open transactions, but only the newest 100,000 or so other producers. ERRORS: as
+// transactions_before().
+base::Result<base::Bytes> snapshot_before(const LogView& view, std::size_t i);
 
 }  // namespace penstock::storage

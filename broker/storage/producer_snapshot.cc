@@ -37,7 +37,7 @@ ProducerEntry read_entry(base::ByteReader& in) {
   last.last_offset = Offset(in.read_int64());
   last.offset_delta = in.read_int32();
   entry.last_timestamp = in.read_int64();
-  last.timestamp = entry.last_timestamp;
+  last.timestamp = entry.active_ms = entry.last_timestamp;
   entry.coordinator_epoch = in.read_int32();
   entry.transaction_first_offset = Offset(in.read_int64());
   if (last.last_offset >= Offset{0}) entry.add(last);
@@ -84,9 +84,11 @@ base::Result<> ProducerState::load_snapshot(base::ByteSpan file, Offset end_offs
   for (std::int32_t i = 0; i < count; ++i) {
     const kafka::ProducerId id(in.read_int64());
     const ProducerEntry entry = read_entry(in);
-    if (entry.transaction_first_offset >= Offset{0})
+    has_loaded_markers_ |= entry.coordinator_epoch >= 0;
+    const bool is_open = entry.transaction_first_offset >= Offset{0};
+    if (is_open)
       open_[entry.transaction_first_offset] = {.producer_id = id, .begun_ms = entry.last_timestamp};
-    producers_[id] = entry;
+    if (is_open || !has_only_open_transactions_) find_or_add(id) = entry;
   }
   end_offset_ = end_offset;
   return {};

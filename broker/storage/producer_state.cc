@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "base/metrics.h"
+#include "base/saturating.h"
 #include "kafka/record.h"
 
 namespace penstock::storage {
@@ -13,6 +15,10 @@ namespace penstock::storage {
 namespace {
 
 using kafka::ErrorCode;
+
+base::Counter evicted_producers(
+    "penstock_producer_ids_evicted_total",
+    "Idle producer IDs that were removed before they expired, because of penstock.producer.ids.max.");
 
 struct EndMarker {
   bool is_commit = false;
@@ -96,6 +102,22 @@ void ProducerEntry::add(const ProducerBatch& batch) {
   batches[batch_count++] = batch;
 }
 
+ProducerState::ProducerState(std::int64_t expiration_ms, std::shared_ptr<ProducerBudget> budget,
+                             std::int64_t now_ms)
+    : expiration_ms_(expiration_ms), now_ms_(now_ms), charge_(std::move(budget)) {}
+
+ProducerState ProducerState::of_open_transactions() {
+  ProducerState state(INT64_MAX);
+  state.has_only_open_transactions_ = true;
+  return state;
+}
+
+ProducerState ProducerState::empty_copy() const {
+  ProducerState state(expiration_ms_, charge_.budget(), now_ms_);
+  state.has_only_open_transactions_ = has_only_open_transactions_;
+  return state;
+}
+
 ProducerVerdict ProducerState::validate(const kafka::RecordBatchView& batch, const LeaderAppend& how) const {
   const ProducerEntry* entry = find(batch.producer_id());
   const bool is_client = how.origin == AppendOrigin::kClient;
@@ -126,7 +148,7 @@ ProducerVerdict ProducerState::validate(const kafka::RecordBatchView& batch, con
         fmt::format("Expected transactional write from producer {}, which has an ongoing transaction",
                     batch.producer_id()));
   }
-  return {};
+  return {.message = {}, .duplicate = std::nullopt, .is_new_producer = entry == nullptr};
 }
 
 // The first batch of a transaction here, or of its epoch.
@@ -172,13 +194,15 @@ ProducerVerdict ProducerState::validate_marker(const kafka::RecordBatchView& bat
 }
 
 std::optional<AbortedEntry> ProducerState::apply(const kafka::RecordBatchView& batch,
-                                                 std::optional<std::int64_t> now_ms) {
+                                                 std::optional<std::int64_t> now_ms, bool is_new) {
   std::optional<AbortedEntry> aborted;
   if (batch.has_producer_id()) {
+    const std::int64_t arrived_ms = now_ms.value_or(batch.max_timestamp());
+    const std::int64_t active_ms = is_new ? arrived_ms : batch.max_timestamp();
     if (batch.is_control()) {
-      aborted = apply_marker(batch);
-    } else {
-      apply_data(batch, now_ms);
+      aborted = apply_marker(batch, active_ms);
+    } else if (batch.is_transactional() || !has_only_open_transactions_) {
+      apply_data(batch, arrived_ms, active_ms);
     }
     if (batch.is_transactional()) guards_.remove(batch.producer_id());
   }
@@ -186,8 +210,9 @@ std::optional<AbortedEntry> ProducerState::apply(const kafka::RecordBatchView& b
   return aborted;
 }
 
-void ProducerState::apply_data(const kafka::RecordBatchView& batch, std::optional<std::int64_t> now_ms) {
-  ProducerEntry& entry = producers_[batch.producer_id()];
+void ProducerState::apply_data(const kafka::RecordBatchView& batch, std::int64_t arrived_ms,
+                               std::int64_t active_ms) {
+  ProducerEntry& entry = find_or_add(batch.producer_id());
   entry.set_epoch(batch.producer_epoch());
   if (std::exchange(entry.leader_epoch, batch.leader_epoch()) != batch.leader_epoch())
     entry.inherited.assign(entry.batches.begin(), entry.batches.begin() + entry.batch_count);
@@ -199,10 +224,10 @@ void ProducerState::apply_data(const kafka::RecordBatchView& batch, std::optiona
              .last_offset = batch.last_offset(),
              .timestamp = batch.max_timestamp()});
   entry.last_timestamp = batch.max_timestamp();
+  entry.active_ms = active_ms;
   if (batch.is_transactional() && entry.transaction_first_offset < Offset{0}) {
     entry.transaction_first_offset = batch.base_offset();
-    open_[batch.base_offset()] = {.producer_id = batch.producer_id(),
-                                  .begun_ms = now_ms.value_or(batch.max_timestamp())};
+    open_[batch.base_offset()] = {.producer_id = batch.producer_id(), .begun_ms = arrived_ms};
   }
 }
 
@@ -222,19 +247,23 @@ void ProducerState::recall(const kafka::RecordBatchView& batch) {
   entry.add(last);
 }
 
-std::optional<AbortedEntry> ProducerState::apply_marker(const kafka::RecordBatchView& batch) {
+std::optional<AbortedEntry> ProducerState::apply_marker(const kafka::RecordBatchView& batch,
+                                                        std::int64_t active_ms) {
   const auto marker = end_marker(batch);
   if (!marker) return std::nullopt;
-  ProducerEntry& entry = producers_[batch.producer_id()];
+  ProducerEntry& entry = find_or_add(batch.producer_id());
   const Offset first = entry.transaction_first_offset;
   entry.set_epoch(batch.producer_epoch());
   entry.transaction_first_offset = Offset{-1};
   entry.coordinator_epoch = marker->coordinator_epoch;
   entry.last_timestamp = batch.max_timestamp();
+  entry.active_ms = active_ms;
+  if (has_only_open_transactions_) producers_.erase(batch.producer_id());
   if (first < Offset{0}) return std::nullopt;
 
   open_.erase(first);
-  unreplicated_[first] = {.producer_id = batch.producer_id(), .last_offset = batch.last_offset()};
+  if (!has_only_open_transactions_)
+    unreplicated_[first] = {.producer_id = batch.producer_id(), .last_offset = batch.last_offset()};
   if (marker->is_commit) return std::nullopt;
   const Offset stable = open_.empty() ? batch.last_offset() + 1 : open_.begin()->first;
   return AbortedEntry{batch.producer_id(), first, batch.last_offset(), stable};
@@ -286,6 +315,62 @@ void ProducerState::expire(std::int64_t now_ms) {
     return item.second.transaction_first_offset < Offset{0} &&
            now_ms - item.second.last_timestamp >= expiration_ms_;
   });
+  note_removals();
+}
+
+ProducerEntry& ProducerState::find_or_add(kafka::ProducerId producer_id) {
+  if (const auto found = producers_.find(producer_id); found != producers_.end()) return found->second;
+  if (const auto& budget = charge_.budget()) {
+    // Eviction visits every producer, so it waits for growth in proportion to their number.
+    const std::size_t growth = size_after_removals_ / (budget->is_exceeded() ? 8 : 2);
+    if (size() > size_after_removals_ + growth) evict();
+  }
+  charge_.set(size() + 1);
+  return producers_[producer_id];
+}
+
+void ProducerState::fit_budget() {
+  if (charge_.budget() && charge_.budget()->is_exceeded()) evict();
+}
+
+// Removes expired producers or, above the budget, idle ones. Those that wrote earliest in the log go first.
+void ProducerState::evict() {
+  const std::size_t kept = charge_.budget()->kept_per_log();
+  if (size() <= kept) return;
+  const bool is_exceeded = charge_.budget()->is_exceeded();
+  const std::int64_t idle_min_ms =
+      is_exceeded ? std::min(expiration_ms_, ProducerBudget::kLiveMs) : expiration_ms_;
+  struct Candidate {
+    Offset last_offset;
+    kafka::ProducerId id;
+    bool is_expired = false;
+  };
+  std::vector<Candidate> idle;
+  for (const auto& [id, entry] : producers_) {
+    const std::int64_t idle_ms = base::saturating_sub(now_ms_, entry.active_ms);
+    // A timestamp far in the future is no evidence of a recent write.
+    const bool is_idle = idle_ms >= idle_min_ms || (is_exceeded && idle_ms < -ProducerBudget::kLiveMs);
+    if (!is_idle || entry.transaction_first_offset >= Offset{0}) continue;
+    idle.push_back({.last_offset = entry.has_batches() ? entry.last_batch().last_offset : kafka::kNoOffset,
+                    .id = id,
+                    .is_expired = idle_ms >= expiration_ms_});
+  }
+  std::size_t count = idle.size() - std::min(idle.size(), kept);
+  // A small excess must not cost all idle producers.
+  if (is_exceeded) count = std::min(count, size() / 4);
+  std::ranges::nth_element(idle, idle.begin() + static_cast<std::ptrdiff_t>(count), {},
+                           [](const Candidate& each) { return std::pair(each.last_offset, each.id); });
+  idle.resize(count);
+  for (const Candidate& each : idle) producers_.erase(each.id);
+  evicted_producers.add(static_cast<std::uint64_t>(std::ranges::count(idle, false, &Candidate::is_expired)));
+  note_removals();
+}
+
+void ProducerState::note_removals() {
+  size_after_removals_ = size();
+  charge_.set(size());
+  constexpr std::size_t kBucketsPerProducerMax = 16;
+  if (producers_.bucket_count() > kBucketsPerProducerMax * (size() + 1)) producers_.rehash(0);
 }
 
 const ProducerEntry* ProducerState::find(kafka::ProducerId producer_id) const {
@@ -320,6 +405,8 @@ std::vector<ActiveProducer> ProducerState::all() const {
 
 void ProducerState::clear() {
   producers_.clear();
+  note_removals();
+  has_loaded_markers_ = false;
   open_.clear();
   unreplicated_.clear();
   end_offset_ = Offset{0};

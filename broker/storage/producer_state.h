@@ -3,6 +3,7 @@
 // validate() looks and changes nothing; apply() is called for every batch that is in the log, also when state
 // is rebuilt from it, and is the only thing that changes state.
 //
+// Bound:    see producer_budget.h. It applies alike to appends, replays and snapshots that are loaded.
 // Source:   KIP-98, KIP-360, KIP-890; ProducerStateManager and ProducerAppendInfo of Kafka 4.4.
 // On disk:  docs/internals/formats/producer-snapshot.md.
 // Threads:  a value of the log's reactor.
@@ -11,12 +12,14 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
 #include "broker/storage/log_types.h"
+#include "broker/storage/producer_budget.h"
 #include "broker/storage/transaction_guards.h"
 #include "broker/storage/transaction_index.h"
 #include "kafka/record_batch.h"
@@ -39,6 +42,8 @@ struct ProducerEntry {
   kafka::ProducerEpoch epoch = kafka::kNoProducerEpoch;
   std::int32_t coordinator_epoch = -1;
   std::int64_t last_timestamp = kafka::kNoTimestamp;
+  // This is the broker's time of the last write. For a batch that was replayed, it is the batch's timestamp.
+  std::int64_t active_ms = kafka::kNoTimestamp;
   Offset transaction_first_offset{-1};  // -1: none is open.
   std::uint8_t batch_count = 0;
   std::array<ProducerBatch, kBatchesMax> batches;           // Oldest first.
@@ -60,18 +65,26 @@ struct ProducerVerdict {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   std::string message;
   std::optional<ProducerBatch> duplicate;  // Set when exactly this batch is in the log already.
+  bool is_new_producer = false;
 };
 
 class ProducerState {
  public:
-  explicit ProducerState(std::int64_t expiration_ms) : expiration_ms_(expiration_ms) {}
+  // Without a budget, only expire() removes producers.
+  explicit ProducerState(std::int64_t expiration_ms, std::shared_ptr<ProducerBudget> budget = nullptr,
+                         std::int64_t now_ms = 0);
+  // Returns a state that knows a producer only while its transaction is open. That is enough to find aborted
+  // transactions in any amount of history.
+  static ProducerState of_open_transactions();
+  // Returns a state with the same limits and time, but no producers.
+  ProducerState empty_copy() const;
 
   // Whether a leader may append this batch. REQUIRES: the batch has a producer id.
   ProducerVerdict validate(const kafka::RecordBatchView& batch, const LeaderAppend& how) const;
   // The batch is in the log. Returns the aborted transaction that it ended, if it is such a marker. `now_ms`:
-  // it has come just now.
+  // it has come just now. With `is_new`, its producer has also just sent it.
   std::optional<AbortedEntry> apply(const kafka::RecordBatchView& batch,
-                                    std::optional<std::int64_t> now_ms = std::nullopt);
+                                    std::optional<std::int64_t> now_ms = std::nullopt, bool is_new = false);
   // A batch from below the snapshot that was loaded, oldest first. A snapshot has only the last batch of each
   // producer, but one that was stopped before it answered is sent any of the last five again.
   void recall(const kafka::RecordBatchView& batch);
@@ -95,6 +108,13 @@ class ProducerState {
   void take_guards(ProducerState& of) { guards_ = std::move(of.guards_); }
 
   void expire(std::int64_t now_ms);
+  // Sets the time against which producers count as idle.
+  void set_time(std::int64_t now_ms) { now_ms_ = now_ms; }
+  // Evicts idle producers if the budget is exceeded. A state that grows does so by itself.
+  void fit_budget();
+  std::int64_t pace_new_producer_ms(std::int64_t now_ms) { return charge_.pace_new_producer_ms(now_ms); }
+  // Returns whether a producer in the loaded snapshot had ended a transaction.
+  bool has_loaded_markers() const { return has_loaded_markers_; }
   std::size_t size() const { return producers_.size(); }
   const ProducerEntry* find(kafka::ProducerId producer_id) const;
   LastOfProducers last_of_each() const;
@@ -112,13 +132,22 @@ class ProducerState {
     std::int64_t begun_ms = kafka::kNoTimestamp;
   };
 
-  std::optional<AbortedEntry> apply_marker(const kafka::RecordBatchView& batch);
-  void apply_data(const kafka::RecordBatchView& batch, std::optional<std::int64_t> now_ms);
+  // Adding a producer may evict others.
+  ProducerEntry& find_or_add(kafka::ProducerId producer_id);
+  void evict();
+  void note_removals();
+  std::optional<AbortedEntry> apply_marker(const kafka::RecordBatchView& batch, std::int64_t active_ms);
+  void apply_data(const kafka::RecordBatchView& batch, std::int64_t arrived_ms, std::int64_t active_ms);
   ProducerVerdict validate_marker(const kafka::RecordBatchView& batch, const ProducerEntry* entry,
                                   const LeaderAppend& how) const;
   ProducerVerdict validate_beginning(const kafka::RecordBatchView& batch, const LeaderAppend& how) const;
 
   std::int64_t expiration_ms_;
+  std::int64_t now_ms_;
+  ProducerBudget::Charge charge_;
+  std::size_t size_after_removals_ = 0;
+  bool has_only_open_transactions_ = false;
+  bool has_loaded_markers_ = false;
   Offset end_offset_{0};
   std::unordered_map<kafka::ProducerId, ProducerEntry> producers_;
   std::map<Offset, Transaction> open_;          // By first offset.

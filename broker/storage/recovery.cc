@@ -292,8 +292,8 @@ base::Result<> LogState::cut_active(std::int64_t file_bytes, const std::string& 
 }
 
 base::Result<> LogState::rebuild_producers(Offset snapshot_max) {
-  TRY_ASSIGN(auto rebuilt, storage::rebuild_producers(view(), snapshots.offsets(), snapshot_max,
-                                                      options.producer_id_expiration_ms));
+  TRY_ASSIGN(auto rebuilt,
+             storage::rebuild_producers(view(), snapshots.offsets(), snapshot_max, producers.empty_copy()));
   take_producers(std::move(rebuilt));
   return {};
 }

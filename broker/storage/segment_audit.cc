@@ -61,7 +61,7 @@ class TransactionIndexRebuild {
     if (segment.is_incomplete()) return base::fail(base::Errc::kCorrupt, "the segment is incomplete");
     if (std::exchange(next_, std::nullopt) != i ||
         files.disk.exists(files.path(segment.base(), ".snapshot"))) {
-      TRY_ASSIGN(producers_, producers_before(view_, i));
+      TRY_ASSIGN(producers_, transactions_before(view_, i));
     }
     // Entries that are still there stay: compaction may have removed the batches of their transactions.
     const auto content =
@@ -103,14 +103,13 @@ class TransactionIndexRebuild {
         continue;
       }
       if (const auto entry = producers_.apply(batch)) by_marker.emplace(entry->last_offset, *entry);
-      producers_.on_high_watermark(next);
     }
     return {};
   }
 
   LogView view_;
   const Offset end_;
-  ProducerState producers_{INT64_MAX};
+  ProducerState producers_ = ProducerState::of_open_transactions();
   // The segment at whose start `producers_` stands.
   std::optional<std::size_t> next_;
 };
@@ -133,13 +132,11 @@ base::Result<bool> may_have_markers(const SegmentList& segments, std::size_t i,
   const LogFiles& files = *segments[i]->log_files();
   const auto content = base::read_file(files.disk, files.path(offset, ".snapshot"), kSideFileBytesMax);
   if (!content) return base::fail(content.error());
-  ProducerState producers(INT64_MAX);
+  auto producers = ProducerState::of_open_transactions();
   const auto loaded = producers.load_snapshot(*content, offset);
   if (!loaded && loaded.error().code() == base::Errc::kUnsupported)
     return base::fail(unsupported_file(files.path(offset, ".snapshot"), loaded.error()));
-  if (!loaded) return true;
-  return std::ranges::any_of(producers.all(),
-                             [](const ActiveProducer& producer) { return producer.coordinator_epoch >= 0; });
+  return !loaded || producers.has_loaded_markers();
 }
 
 // Returns the first segment whose transaction index is verified because the log has no manifest yet. A

@@ -96,7 +96,7 @@ base::Result<> SegmentMend::begin_transactions() {
   if (aborted && !is_extended) return {};
   if (!aborted && aborted.error().code() != Errc::kCorrupt) return base::fail(aborted.error());
   is_aborted_derived_ = true;
-  TRY_ASSIGN(producers_, producers_before(plan_.view, plan_.first));
+  TRY_ASSIGN(producers_, transactions_before(plan_.view, plan_.first));
   return {};
 }
 

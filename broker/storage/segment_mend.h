@@ -78,7 +78,7 @@ class SegmentMend {
   // For the transactions that were aborted, where no list of them can be taken over: in a compacted log, or
   // when it is damaged, too.
   bool is_aborted_derived_ = false;
-  ProducerState producers_{INT64_MAX};
+  ProducerState producers_ = ProducerState::of_open_transactions();
   base::Bytes kept_;  // On its way to the writer.
   std::int64_t bytes_ = 0;
   std::vector<SegmentPtr> written_;

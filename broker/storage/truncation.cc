@@ -44,10 +44,11 @@ base::Result<Truncation::Outcome> Truncation::cut() {
   LogView left;
   left.sealed_segments = plan_.kept;
   left.active = outcome.active.snapshot();
+  left.high_watermark = plan_.high_watermark;
   left.log_end = plan_.offset;
   TRY_ASSIGN(outcome.producers, rebuild_producers(left, std::move(plan_.snapshots),
                                                   outcome.active.producers_known_until(plan_.offset),
-                                                  plan_.producer_id_expiration_ms));
+                                                  std::move(plan_.producers)));
   return outcome;
 }
 

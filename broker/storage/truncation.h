@@ -38,8 +38,9 @@ class Truncation {
     std::vector<SegmentPtr> dropped;
     std::vector<Offset> snapshots;
     bool has_producer_state = true;
-    bool is_synced = false;  // A power loss after run() does not restore the dropped records.
-    std::int64_t producer_id_expiration_ms = 0;
+    bool is_synced = false;      // A power loss after run() does not restore the dropped records.
+    ProducerState producers{0};  // This is empty, and has the limits for the rebuild.
+    Offset high_watermark{0};
     std::optional<Seed> seed{};
   };
   struct Outcome {

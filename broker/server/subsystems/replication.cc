@@ -7,6 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "broker/replication/isr_state.h"
+#include "broker/server/config/process_limits.h"
+#include "broker/storage/producer_budget.h"
 
 namespace penstock::server {
 
@@ -19,12 +21,26 @@ const base::Family oldest_transaction(
     base::Family::kGauge, "penstock_oldest_transaction_seconds", "",
     "How long the oldest open transaction has blocked read_committed consumers "
     "of partitions led by this broker.");
+const base::Family producer_ids(
+    base::Family::kGauge, "kafka_server_replicamanager_produceridcount", "",
+    "Number of producer IDs in memory, summed over the partition replicas on this broker.");
+const base::Family producer_ids_max(
+    base::Family::kGauge, "penstock_producer_ids_max", "",
+    "Number of producer IDs above which this broker evicts idle producers and delays new ones.");
+
+std::int64_t producer_id_limit(const replication::ReplicationConfig& config) {
+  // An ID takes about 250 bytes, so this allows them a sixteenth of the memory.
+  constexpr std::size_t kMemoryBytesPerId = 4096;
+  if (config.producer_ids_max() > 0) return config.producer_ids_max();
+  return static_cast<std::int64_t>(available_memory() / kMemoryBytesPerId);
+}
 
 }  // namespace
 
 base::Result<> ReplicationSubsystem::open() {
   const std::vector<aio::Reactor*>& lanes = node().environment->lanes();
   replicas_ = std::make_unique<replication::ReplicaManager>(node().id(), config_, lanes, storage_.logs());
+  replicas_->producer_budget().set_limit(producer_id_limit(config_));
   replication::ReplicaLinks links;
   for (aio::Reactor* lane : lanes)
     links.transports.push_back(
@@ -90,6 +106,9 @@ void ReplicationSubsystem::write_metrics(base::Exposition& out) const {
   const base::Duration age =
       replicas_ ? replicas_->oldest_transaction_age(node().control().wall_ms()) : base::Duration();
   out.add(oldest_transaction, std::chrono::duration<double>(age).count());
+  if (!replicas_) return;
+  out.add_count(producer_ids, replicas_->producer_budget().count());
+  out.add_count(producer_ids_max, replicas_->producer_budget().limit());
 }
 
 }  // namespace penstock::server

@@ -33,6 +33,7 @@ inline constexpr auto kTuningConfigs = std::to_array<std::string_view>({
     "penstock.object.store.attempts",
     "penstock.object.store.retry.backoff.ms",
     "penstock.object.store.timeout.ms",
+    "penstock.producer.ids.max",
     "penstock.reactors",
     "penstock.remote.cache.bytes",
     "penstock.replica.fetch.connections",

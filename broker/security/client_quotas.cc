@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <numeric>
 #include <utility>
 
 #include <fmt/core.h>
@@ -34,9 +35,23 @@ std::string_view quota_name(Rate quota) {
   return kNames[static_cast<std::size_t>(quota)];
 }
 
-void ClientQuotas::Bucket::fill(base::MonoTime now) {
-  if (now <= counted_at) return;  // Another thread has read the clock later, and come first.
-  used = std::max(used - rate * Seconds(now - std::exchange(counted_at, now)).count(), 0.0);
+double& ClientQuotas::fill(Bucket& bucket, base::MonoTime now) const {
+  const std::size_t slices = bucket.recent.size();
+  const double slice_seconds =
+      static_cast<double>(config_.windows()) * config_.window_seconds() / static_cast<double>(slices);
+  const auto slice_at = [&](base::MonoTime time) {
+    return static_cast<std::size_t>(Seconds(time.time_since_epoch()).count() / slice_seconds);
+  };
+  now = std::max(now, bucket.counted_at);  // Another thread has read the clock later, and come first.
+  const base::MonoTime before = std::exchange(bucket.counted_at, now);
+  bucket.used = std::max(bucket.used - bucket.rate * Seconds(now - before).count(), 0.0);
+  const std::size_t current = slice_at(now);
+  if (const std::size_t passed = std::min(current - slice_at(before), slices); passed > 0) {
+    for (std::size_t i = 0; i < passed; ++i) bucket.recent[(current - i) % slices] = 0;
+    bucket.used =
+        std::min(bucket.used, std::accumulate(bucket.recent.begin(), bucket.recent.end(), size_of(bucket)));
+  }
+  return bucket.recent[current % slices];
 }
 
 void ClientQuotas::use(std::shared_ptr<const QuotaTable> table) {
@@ -65,7 +80,7 @@ std::optional<Quota> ClientQuotas::find(Rate quota, Client client) const {
 ClientQuotas::Bucket* ClientQuotas::find_bucket(Rate quota, Client client, base::MonoTime now) {
   if (now - swept_at_ >= kSweepEvery) {
     swept_at_ = now;
-    for (auto& [owner, bucket] : buckets_) bucket.fill(now);
+    for (auto& [owner, bucket] : buckets_) fill(bucket, now);
     std::erase_if(buckets_, [now](const auto& entry) {
       return entry.second.used == 0 && now >= entry.second.told_until;
     });
@@ -76,7 +91,7 @@ ClientQuotas::Bucket* ClientQuotas::find_bucket(Rate quota, Client client, base:
   if (buckets_.size() >= kBucketsMax && !buckets_.contains(owner))
     owner = {quota, "", fmt::format("<others at {}>", found->rate)};
   Bucket& bucket = buckets_[std::move(owner)];
-  bucket.fill(now);
+  fill(bucket, now);
   bucket.rate = found->rate;
   return &bucket;
 }
@@ -90,6 +105,7 @@ std::optional<base::Duration> ClientQuotas::take(Rate quota, Client client, doub
   const std::lock_guard lock(mutex_);
   Bucket* const bucket = find_bucket(quota, client, now);
   if (bucket == nullptr) return std::nullopt;
+  fill(*bucket, now) += amount;
   bucket->used += amount;
   double seconds = std::min((bucket->used - size_of(*bucket)) / bucket->rate, kWaitSecondsMax);
   if (seconds <= 0) return base::Duration::zero();

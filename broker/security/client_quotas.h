@@ -2,12 +2,14 @@
 //
 // Each quota is a bucket that fills at its rate. Who takes more than is in it is served all the same, and
 // waits until the debt is paid. In the long run, and in what a quiet client may use at once, that is Kafka's
-// average over windows.
+// average over windows. As in Kafka, usage that is older than all windows leaves no debt, so a client that
+// has avoided its waits by reconnecting is not punished for long.
 //
 // Threads: any. While the cluster has no quota, no lock is taken for a request. Lifetime: the config outlives
 // it. Source: KIP-13, KIP-55 (whose quota), KIP-124 (time), KIP-612 (connections).
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <map>
 #include <memory>
@@ -70,11 +72,14 @@ class ClientQuotas {
     base::MonoTime counted_at{};
     base::Duration wait{};
     base::MonoTime told_until{};
-    void fill(base::MonoTime now);
+    // This ring has the usage in equal slices of the time that all quota windows span.
+    std::array<double, 11> recent{};
   };
 
   std::optional<Quota> find(Rate quota, Client client) const;
   Bucket* find_bucket(Rate quota, Client client, base::MonoTime now);
+  // Pays off debt up to `now`, and returns the current slice.
+  double& fill(Bucket& bucket, base::MonoTime now) const;
   double size_of(const Bucket& bucket) const;
 
   const QuotaConfig& config_;

@@ -145,8 +145,11 @@ SaslExchange plain_exchange(const base::Properties& options, ScramPasswords& pas
     const auto fields = sasl_fields(message, '\0');
     if (!attempt) {
       attempt = std::make_shared<ScramPasswords::Attempt>(passwords.begin(user, fields[2]));
-      if (!attempt->match)
-        return {.outcome = kGoesOn, .user = user, .slow_work = [attempt] { attempt->verify(); }};
+      auto verify = [attempt, &passwords] {
+        passwords.look_up(*attempt);  // Another connection may have verified the same password meanwhile.
+        if (!attempt->match) attempt->verify();
+      };
+      if (!attempt->match) return {.outcome = kGoesOn, .user = user, .slow_work = std::move(verify)};
     }
     if (options.contains("user_" + user)) return configured;
     if (const auto accepted = passwords.finish(*attempt); !accepted)

@@ -34,11 +34,17 @@ ScramPasswords::Attempt ScramPasswords::begin(const std::string& user, std::stri
     if (!credential || credential->iterations < 1 || credential->iterations > kafka::kScramIterationsMax)
       continue;
     attempt.credentials[mechanism] = std::move(*credential);
+  }
+  look_up(attempt);
+  return attempt;
+}
+
+void ScramPasswords::look_up(Attempt& attempt) {
+  for (const auto& [mechanism, credential] : attempt.credentials) {
     const std::string key = fingerprint(attempt, mechanism);
     const std::lock_guard lock(mutex_);
     if (accepted_.contains(key)) attempt.match = mechanism;
   }
-  return attempt;
 }
 
 base::Result<> ScramPasswords::finish(const Attempt& attempt) {
@@ -49,8 +55,10 @@ base::Result<> ScramPasswords::finish(const Attempt& attempt) {
     return base::fail(base::Errc::kPermissionDenied, "the credential changed during authentication");
   std::string key = fingerprint(attempt, *attempt.match);
   const std::lock_guard lock(mutex_);
-  if (accepted_.size() == kCachedPasswordsMax) accepted_.clear();
-  accepted_.insert(std::move(key));
+  const auto next = std::next(accepted_.insert(std::move(key)).first);
+  // The keys are HMACs, so this evicts a random password.
+  if (accepted_.size() > kCachedPasswordsMax)
+    accepted_.erase(next == accepted_.end() ? accepted_.begin() : next);
   return {};
 }
 

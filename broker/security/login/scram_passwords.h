@@ -33,6 +33,8 @@ class ScramPasswords {
 
   // The attempt already has its match if the password is cached.
   Attempt begin(const std::string& user, std::string_view password);
+  // Sets the attempt's match if the password is cached.
+  void look_up(Attempt& attempt);
   // ERRORS: kPermissionDenied with the cause, for the broker's log.
   base::Result<> finish(const Attempt& attempt);
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
+#include "base/limit_delay.h"
 #include "base/metrics.h"
 #include "broker/security/node_authorizer.h"
 #include "broker/server/dispatch/request_router.h"
@@ -32,7 +33,9 @@ constexpr std::size_t kNameShownMax = 200;
 constexpr std::int64_t kLifetimeMsMax =
     std::int64_t{10} * 365 * 24 * 3600 * 1000;  // Clocks count nanoseconds.
 
-constexpr int kPendingPasswordChecksMax = 1000;
+constexpr std::size_t kPasswordChecksAtOnceMax = 16;
+constexpr std::size_t kPasswordChecksWaitingMax = 1000;
+constexpr base::Duration kPasswordCheckWaitMax = base::seconds(30);
 
 // Awaiting this runs `work` on a worker thread, and then resumes on `reactor`.
 struct OnWorkers {
@@ -99,6 +102,15 @@ net::Response bare(const security::SaslStep& step) {
 
 }  // namespace
 
+Doorkeeper::Doorkeeper(const Door& door, const security::ScramUsers& users, base::Random& random,
+                       net::RequestSink& router, Workers workers)
+    : door_(door),
+      users_(users),
+      random_(random),
+      router_(router),
+      workers_(std::move(workers)),
+      password_checks_(kPasswordChecksAtOnceMax, kPasswordChecksWaitingMax, base::Limit::kPasswordChecks) {}
+
 base::Result<> Doorkeeper::greet(net::Session& session, const std::string& certificate) {
   if (door_.is_for_nodes) {
     session.principal =
@@ -139,10 +151,10 @@ aio::Task<net::Response> Doorkeeper::log_in(net::Session& session, aio::Reactor&
   } else if (!session.exchange) {
     response = shake_hands(session, reactor, frame.bytes);
   } else if (session.is_exchange_bare) {
-    const auto done = co_await step(session, reactor, frame.bytes);
+    const auto done = co_await step(session, reactor, disconnected, frame.bytes);
     response = bare(done.value_or(security::SaslStep()));
   } else {
-    response = co_await authenticate(session, reactor, frame.bytes);
+    response = co_await authenticate(session, reactor, disconnected, frame.bytes);
   }
   if (!response.must_close) co_return response;
   logins_refused.add();
@@ -192,7 +204,7 @@ net::Response Doorkeeper::shake_hands(net::Session& session, aio::Reactor& react
 }
 
 aio::Task<net::Response> Doorkeeper::authenticate(net::Session& session, aio::Reactor& reactor,
-                                                  base::ByteSpan frame) {
+                                                  aio::CancelToken disconnected, base::ByteSpan frame) {
   if (const auto again = read_as<kafka::SaslHandshakeRequest>(frame)) {
     tell(session, "unexpected second SaslHandshake request during authentication");
     co_return answer(again->first, kafka::SaslHandshakeResponse{
@@ -200,7 +212,7 @@ aio::Task<net::Response> Doorkeeper::authenticate(net::Session& session, aio::Re
   }
   const auto asked = read_as<kafka::SaslAuthenticateRequest>(frame);
   if (!asked) co_return turn_away(session, "expected a SaslAuthenticate request after the SASL handshake");
-  const auto stepped = co_await step(session, reactor, asked->second.auth_bytes);
+  const auto stepped = co_await step(session, reactor, std::move(disconnected), asked->second.auth_bytes);
   if (!stepped) co_return net::Response{.must_close = true};
   const security::SaslStep& done = *stepped;
   kafka::SaslAuthenticateResponse response;
@@ -218,17 +230,18 @@ aio::Task<net::Response> Doorkeeper::authenticate(net::Session& session, aio::Re
 }
 
 aio::Task<std::optional<security::SaslStep>> Doorkeeper::step(net::Session& session, aio::Reactor& reactor,
+                                                              aio::CancelToken disconnected,
                                                               base::ByteSpan message) {
   security::SaslStep done = session.exchange(base::as_text(message));
   if (done.slow_work) {
-    const bool is_admitted = ++pending_checks_ <= kPendingPasswordChecksMax;
-    const OnWorkers check{workers_, reactor, done.slow_work};
-    if (is_admitted) co_await check;
-    --pending_checks_;
-    if (!is_admitted) {
-      tell(session, fmt::format("{} PLAIN password checks are already pending", kPendingPasswordChecksMax));
+    const auto slot = co_await password_checks_.acquire(
+        reactor, session.peer_host, reactor.now() + kPasswordCheckWaitMax, std::move(disconnected));
+    if (!slot) {
+      tell(session, "too many PLAIN password checks are pending");
       co_return std::nullopt;
     }
+    const OnWorkers check{workers_, reactor, done.slow_work};
+    co_await check;
     done = session.exchange(base::as_text(message));
   }
   co_return apply_step(session, reactor, std::move(done));

@@ -5,10 +5,10 @@
 // Source: KIP-43 (handshake), KIP-152 (SaslAuthenticate), KIP-306 (delay), KIP-368 (logging in again).
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <optional>
 
+#include "base/aio/slot_queue.h"
 #include "base/random.h"
 #include "broker/net/request_sink.h"
 #include "broker/security/login/scram_passwords.h"
@@ -23,8 +23,7 @@ class Doorkeeper final : public net::RequestSink {
   // `random` is the system's, which any thread may use. `workers` is required only if PLAIN uses the SCRAM
   // credentials.
   Doorkeeper(const Door& door, const security::ScramUsers& users, base::Random& random,
-             net::RequestSink& router, Workers workers)
-      : door_(door), users_(users), random_(random), router_(router), workers_(std::move(workers)) {}
+             net::RequestSink& router, Workers workers);
 
   base::Result<> greet(net::Session& session, const std::string& certificate) override;
   bool is_pipelined(base::ByteSpan frame) const override { return router_.is_pipelined(frame); }
@@ -36,11 +35,12 @@ class Doorkeeper final : public net::RequestSink {
   aio::Task<net::Response> log_in(net::Session& session, aio::Reactor& reactor, aio::CancelToken disconnected,
                                   net::Frame frame);
   net::Response shake_hands(net::Session& session, aio::Reactor& reactor, base::ByteSpan frame);
-  aio::Task<net::Response> authenticate(net::Session& session, aio::Reactor& reactor, base::ByteSpan frame);
-  // Returns nothing if too many password checks are pending. Clients retry after a closed connection, but not
+  aio::Task<net::Response> authenticate(net::Session& session, aio::Reactor& reactor,
+                                        aio::CancelToken disconnected, base::ByteSpan frame);
+  // Returns nothing if the password check got no turn. Clients retry after a closed connection, but not
   // after an authentication error.
   aio::Task<std::optional<security::SaslStep>> step(net::Session& session, aio::Reactor& reactor,
-                                                    base::ByteSpan message);
+                                                    aio::CancelToken disconnected, base::ByteSpan message);
   security::SaslStep apply_step(net::Session& session, aio::Reactor& reactor, security::SaslStep done);
 
   const Door& door_;
@@ -49,7 +49,7 @@ class Doorkeeper final : public net::RequestSink {
   net::RequestSink& router_;
   const Workers workers_;
   security::ScramPasswords passwords_{users_};
-  std::atomic<int> pending_checks_ = 0;
+  aio::SlotQueue password_checks_;
 };
 
 }  // namespace penstock::server

@@ -9,6 +9,8 @@
 
 #include <fmt/core.h>
 
+#include "base/aio/gate.h"
+#include "base/limit_delay.h"
 #include "base/metrics.h"
 #include "kafka/tls/engine.h"
 
@@ -31,6 +33,10 @@ constexpr std::size_t kChunkBytes = 8 * kRecordBytes;
 constexpr std::size_t kChunkCostBytes = 1024;  // More than TLS adds to a chunk.
 constexpr std::size_t kHandshakeBytesMax = 64 << 10;
 constexpr std::size_t kReadsMax = 8;  // For one try_read(): records may hold nothing.
+// This many keep the workers busy, and are done within a fraction of a second.
+constexpr std::size_t kHandshakesAtOnceMax = 32;
+constexpr std::size_t kHandshakesWaitingMax = 10'000;
+constexpr base::Duration kHandshakeWaitMax = base::seconds(30);
 constexpr IoStatus kWait{.would_block = true};
 
 // For the length of one call.
@@ -43,7 +49,10 @@ class TlsChannel final : public Channel {
  public:
   TlsChannel(std::unique_ptr<Channel> inner, aio::Reactor& reactor, std::shared_ptr<const TlsPort> port)
       : inner_(std::move(inner)), reactor_(&reactor), port_(std::move(port)) {}
-  ~TlsChannel() override { *self_ = nullptr; }
+  ~TlsChannel() override {
+    *self_ = nullptr;
+    closed_.cancel();
+  }
 
   Result<IoStatus> try_read(std::span<std::uint8_t> into) override {
     if (state_ == State::kNew) return begin(into);
@@ -95,6 +104,7 @@ class TlsChannel final : public Channel {
 
   void close() override {
     if (std::exchange(*self_, nullptr) == nullptr) return;
+    closed_.cancel();
     if (state_ == State::kOpen) {
       engine_->end();
       (void)send();
@@ -157,14 +167,43 @@ class TlsChannel final : public Channel {
     return got.bytes == 0 ? got : step_beside(scratch().first(got.bytes));
   }
 
-  // The engine goes along, and comes back unless the channel has gone.
   Result<IoStatus> step_beside(base::ByteSpan heard) {
     if (handshake_bytes_ > kHandshakeBytesMax)
       return fail(Errc::kLimitExceeded, "the TLS handshake exceeds the size limit");
     handshake_bytes_ += heard.size();
     state_ = State::kBeside;
+    base::Bytes bytes(heard.begin(), heard.end());
+    if (has_responded_) {
+      submit_step(std::move(bytes), nullptr);
+    } else {
+      aio::start_detached(queue_step(std::move(bytes)));
+    }
+    return kWait;
+  }
+
+  aio::Task<> queue_step(base::Bytes bytes) {
+    const aio::CancelToken closed = closed_.token();
+    auto slot = co_await port_->handshakes.acquire(*reactor_, peer_host(),
+                                                   reactor_->now() + kHandshakeWaitMax, closed);
+    if (closed.is_cancelled()) co_return;  // The channel may have been destroyed.
+    if (!slot) co_return abandon({Errc::kTimedOut, "TLS handshake failed: too many handshakes are waiting"});
+    // Only a read shows whether the client has given up meanwhile.
+    const auto more = inner_->try_read(scratch().first(kRecordBytes));
+    if (!more) co_return abandon(more.error());
+    if (more->is_closed)
+      co_return abandon({Errc::kUnavailable, "TLS handshake failed: the client disconnected"});
+    const auto added = scratch().first(more->bytes);
+    bytes.insert(bytes.end(), added.begin(), added.end());
+    handshake_bytes_ += added.size();
+    submit_step(std::move(bytes), std::move(slot));
+  }
+
+  void abandon(const base::Error& error) { stepped(std::move(engine_), fail(error), {}); }
+
+  // The engine goes along, and comes back unless the channel has gone.
+  void submit_step(base::Bytes bytes, aio::SlotQueue::Slot slot) {
     port_->beside([weak = std::weak_ptr(self_), &reactor = *reactor_, engine = std::move(engine_),
-                   bytes = base::Bytes(heard.begin(), heard.end())]() mutable {
+                   bytes = std::move(bytes), slot = std::move(slot)]() mutable {
       if (weak.expired()) return;
       base::ByteSpan input(bytes);
       auto is_done = engine->handshake(input);
@@ -174,11 +213,11 @@ class TlsChannel final : public Channel {
         if (self && *self != nullptr) (*self)->stepped(std::move(engine), is_done, std::move(rest));
       });
     });
-    return kWait;
   }
 
   void stepped(std::unique_ptr<kafka::TlsEngine> engine, const Result<bool>& is_done, base::Bytes rest) {
     engine_ = std::move(engine);
+    has_responded_ = has_responded_ || !engine_->out().empty();
     state_ = is_done.value_or(false) ? State::kOpen : State::kHandshake;
     if (state_ == State::kOpen) {
       shaken.add();
@@ -264,6 +303,8 @@ class TlsChannel final : public Channel {
   std::unique_ptr<kafka::TlsEngine> engine_;  // In kHandshake and kOpen.
   std::optional<base::Error> failure_;        // Of the handshake.
   std::size_t handshake_bytes_ = 0;
+  bool has_responded_ = false;
+  aio::CancelSource closed_;
   std::function<void()> ready_;  // Who waits for the step beside.
   base::Bytes unread_;           // Came, and the reader had no room for it.
   bool has_read_ = false;
@@ -272,6 +313,10 @@ class TlsChannel final : public Channel {
 };
 
 }  // namespace
+
+aio::SlotQueue make_handshake_queue() {
+  return {kHandshakesAtOnceMax, kHandshakesWaitingMax, base::Limit::kTlsHandshakes};
+}
 
 std::unique_ptr<Channel> make_tls_channel(std::unique_ptr<Channel> inner, aio::Reactor& reactor,
                                           std::shared_ptr<const TlsPort> port) {

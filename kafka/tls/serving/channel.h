@@ -9,10 +9,13 @@
 #include <memory>
 
 #include "base/aio/reactor.h"
+#include "base/aio/slot_queue.h"
 #include "base/net/channel.h"
 #include "kafka/tls/context.h"
 
 namespace penstock::net {
+
+aio::SlotQueue make_handshake_queue();
 
 // What a port speaks just now. Threads: any.
 struct TlsPort {
@@ -23,6 +26,8 @@ struct TlsPort {
   std::function<bool()> takes_plain;
   // Runs a step of a handshake on another thread. A channel has one of them waiting at most.
   std::function<void(aio::Reactor::Work)> beside;
+  // New handshakes wait here. One that has sent its ServerHello does not wait again.
+  aio::SlotQueue handshakes = make_handshake_queue();
 };
 
 std::unique_ptr<Channel> make_tls_channel(std::unique_ptr<Channel> inner, aio::Reactor& reactor,

@@ -8,6 +8,7 @@ import ssl
 import sys
 import tempfile
 import threading
+import time
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
@@ -45,9 +46,9 @@ class Jwks(unittest.TestCase):
         self.addCleanup(server.shutdown)
         return f"{scheme}://127.0.0.1:{server.server_port}"
 
-    def start(self, url):
+    def start(self, url, refresh_ms=1):
         self.broker = SecureBroker(self.directory, {
-            "sasl.oauthbearer.jwks.endpoint.url": url, "sasl.oauthbearer.jwks.endpoint.refresh.ms": 1,
+            "sasl.oauthbearer.jwks.endpoint.url": url, "sasl.oauthbearer.jwks.endpoint.refresh.ms": refresh_ms,
             "connection.failed.authentication.delay.ms": 1,
             "listener.name.sasl.oauthbearer.sasl.jaas.config": secure.jaas("OAUTHBEARER", **secure.stores(self.authority))}).start()
         self.addCleanup(self.broker.stop)
@@ -70,6 +71,19 @@ class Jwks(unittest.TestCase):
             wait_until(lambda: error in self.broker.log_path.read_text(), 60, error)
         self.assertNotIn(("http", "/downgraded"), self.requests)
         self.assertTrue(self.accepts(token))
+
+    def test_a_storm_of_unknown_keys_does_not_reach_the_issuer(self):
+        signer = Signer(self.directory, "key", "ES256")
+        self.keys = [signer.jwk]
+        valid, unknown = signer.token(), Signer(self.directory, "other", "ES256").token()
+        self.start(self.serve("http"), refresh_ms=3_600_000)
+        wait_until(lambda: self.accepts(valid), 30, "the JWKS is fetched")
+        before, started = len(self.requests), time.monotonic()
+        for _ in range(20):
+            self.assertFalse(self.accepts(unknown))
+            self.assertTrue(self.accepts(valid))
+        wait_until(lambda: len(self.requests) > before, 60, "the JWKS is fetched again")
+        self.assertLessEqual(len(self.requests) - before, 2 + (time.monotonic() - started) // 10)
 
     def test_keys_beyond_the_limit_are_reported(self):
         signer = Signer(self.directory, "key", "ES256")

@@ -11,6 +11,7 @@ namespace penstock::net {
 // The far end of a connection: what the client sent and what it has received.
 struct FarEnd {
   std::string to_server;
+  bool has_client_closed = false;
   std::string to_client;
   std::size_t write_room = SIZE_MAX;  // How much the client still takes.
   bool is_closed = false;
@@ -27,7 +28,8 @@ class FakeChannel final : public Channel {
   explicit FakeChannel(FarEnd& wire) : wire_(wire) {}
   base::Result<IoStatus> try_read(std::span<std::uint8_t> into) override {
     const std::size_t n = std::min(into.size(), wire_.to_server.size());
-    if (n == 0) return IoStatus{.would_block = true};
+    if (n == 0)
+      return IoStatus{.would_block = !wire_.has_client_closed, .is_closed = wire_.has_client_closed};
     std::memcpy(into.data(), wire_.to_server.data(), n);
     wire_.to_server.erase(0, n);
     return IoStatus{.bytes = n};

@@ -76,5 +76,45 @@ TEST_F(ClientQuotasTest, ConnectionsByNumberAndByRate) {
   EXPECT_EQ(connections.pause(now), seconds(1));
 }
 
+TEST_F(ClientQuotasTest, DebtEndsWithTheQuotaWindowsAfterAnOverload) {
+  for (const Rate rate : {Rate::kProduce, Rate::kFetch, Rate::kTime}) {
+    set({.user = kAny}, rate, 100);
+    for (const int factor : {2, 10}) {
+      // The client avoids its waits by reconnecting.
+      for (int i = 0; i < 600; ++i, now += seconds(1)) {
+        ASSERT_LE(quotas.take(rate, {"User:a"}, 100 * factor, now), seconds(11 * factor));
+        ASSERT_EQ(quotas.take(rate, {"User:b"}, 100, now), seconds(0));
+      }
+      EXPECT_GT(quotas.take(rate, {"User:a"}, 0, now), seconds(0));
+      now += seconds(11);
+      EXPECT_EQ(quotas.take(rate, {"User:a"}, 0, now), seconds(0));
+    }
+  }
+}
+
+TEST_F(ClientQuotasTest, AClientThatWaitsGetsItsRate) {
+  set({.user = kAny}, Rate::kProduce, 100);
+  for (const int factor : {2, 10, 100}) {
+    const base::MonoTime start = now;
+    for (int i = 0; i < 100; ++i) now += produce(std::to_string(factor), "x", 100 * factor).value();
+    EXPECT_EQ(now - start, seconds(100 * factor - 10));
+  }
+}
+
+TEST_F(ClientQuotasTest, RejectedConnectionsDoNotLowerTheRate) {
+  set({.ip = kAny}, Rate::kConnections, 10);
+  for (const int factor : {2, 10}) {
+    now += seconds(10);
+    int accepted = 0;
+    for (int second = 0; second < 60; ++second) {
+      now += seconds(1);
+      for (int i = 0; i < 10 * factor; ++i)
+        accepted += quotas.take(Rate::kConnections, {.id = "::1"}, 1, now) == seconds(0) ? 1 : 0;
+      ASSERT_EQ(quotas.take(Rate::kConnections, {.id = "::2"}, 1, now), seconds(0));
+    }
+    EXPECT_EQ(accepted, 100 + 59 * 10);
+  }
+}
+
 }  // namespace
 }  // namespace penstock::security::client_quotas_test

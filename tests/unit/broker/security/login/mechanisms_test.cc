@@ -105,5 +105,21 @@ TEST_F(ScramTest, PlainCachesOnlyAcceptedPasswordsOfCurrentCredentials) {
   EXPECT_EQ(attempt(right).first, kRefused);
 }
 
+TEST_F(ScramTest, AFullPasswordCacheStaysFull) {
+  constexpr auto kFirst = kafka::ScramMechanism::kSha512;
+  constexpr int kCapacity = 10'000;
+  const kafka::ScramCredential credential{.salt = salt, .iterations = 4096};
+  ScramUsers all = users;
+  all.find = [&](const std::string&, kafka::ScramMechanism mechanism) {
+    return mechanism == kFirst ? std::optional(credential) : std::nullopt;
+  };
+  ScramPasswords passwords(all);
+  for (int i = 0; i <= 2 * kCapacity; ++i)
+    ASSERT_TRUE(passwords.finish({"a", std::to_string(i), {{kFirst, credential}}, kFirst}));
+  int cached = 0;
+  for (int i = 0; i <= 2 * kCapacity; ++i) cached += passwords.begin("a", std::to_string(i)).match ? 1 : 0;
+  EXPECT_EQ(cached, kCapacity);
+}
+
 }  // namespace
 }  // namespace penstock::security::mechanisms_test

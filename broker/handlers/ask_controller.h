@@ -23,7 +23,8 @@ aio::Task<typename Request::Response> ask_controller(RequestContext& context, Re
     return result.has_value();
   });
   if ((request.*items).empty()) co_return refused;
-  auto response = co_await context.services.controller->ask(context.reactor, std::move(request));
+  auto response = co_await context.services.controller->ask(
+      context.reactor, std::move(request), std::string(context.client_host), context.disconnected);
   for (auto& result : refused.*results) (response.*results).push_back(std::move(result));
   co_return response;
 }

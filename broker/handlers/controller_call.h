@@ -20,7 +20,8 @@ typename Request::Response refuse_on_cluster(const Request& request) {
 template <typename Request, security::Operation operation, typename Response = typename Request::Response>
 aio::Task<Response> ask_controller(RequestContext& context, Request request) {
   if (!may_on_cluster(context, operation)) co_return refuse_on_cluster(request);
-  co_return co_await context.services.controller->ask(context.reactor, std::move(request));
+  co_return co_await context.services.controller->ask(context.reactor, std::move(request),
+                                                      std::string(context.client_host), context.disconnected);
 }
 
 }  // namespace penstock::handlers

@@ -7,19 +7,29 @@
 // ERRORS: in the response, as the protocol has them.
 #pragma once
 
+#include <atomic>
+#include <string>
 #include <utility>
 #include <variant>
 
+#include "base/aio/cancel.h"
 #include "base/aio/reactor.h"
 #include "base/aio/task.h"
 #include "broker/metadata/controller_messages.h"
 
 namespace penstock::metadata {
 
+// Identifies the client for which a request is sent.
+struct Requester {
+  std::string host;  // This is empty for the node's own requests.
+  std::atomic<bool> has_left = false;
+};
+
 template <typename Request>
 struct Call {
   Request request;
   typename Request::Response response{};
+  Requester requester{};
 };
 
 template <typename... Requests>
@@ -42,8 +52,11 @@ class ControllerApi {
   virtual ~ControllerApi() = default;
 
   template <typename Request>
-  aio::Task<typename Request::Response> ask(aio::Reactor& home, Request request) {
+  aio::Task<typename Request::Response> ask(aio::Reactor& home, Request request, std::string client_host = {},
+                                            aio::CancelToken disconnected = {}) {
     Call<Request> call{std::move(request)};
+    call.requester.host = std::move(client_host);
+    const auto registration = disconnected.on_cancel([&call] { call.requester.has_left = true; });
     co_await answer(home, &call);
     co_return std::move(call.response);
   }

@@ -5,6 +5,7 @@
 
 #include "base/aio/cross_reactor.h"
 #include "base/aio/sleep.h"
+#include "base/limit_delay.h"
 #include "base/log.h"
 #include "broker/controller/refusals.h"
 #include "kafka/client/retry_policy.h"
@@ -20,6 +21,9 @@ constexpr base::Duration kRetryPause = base::milliseconds(25);
 constexpr base::Duration kAdminPatience = base::seconds(30);
 constexpr base::Duration kPartitionsPatience = base::seconds(5);
 constexpr base::Duration kPatienceMin = base::seconds(1);
+// A request that times out behind others closes the connection for all of them.
+constexpr std::size_t kForwardedAtOnceMax = 4;
+constexpr std::size_t kForwardsWaitingMax = 10'000;
 
 // No longer than the request allows, if it says so.
 template <typename Request>
@@ -57,6 +61,16 @@ bool says_not_controller(const kafka::DescribeQuorumResponse& response) {
 }
 
 }  // namespace
+
+ControllerRouter::ControllerRouter(ControllerRouterOptions options)
+    : options_(std::move(options)),
+      admin_slots_(kForwardedAtOnceMax, kForwardsWaitingMax, base::Limit::kControllerForwarding),
+      handover_slots_(kForwardedAtOnceMax, kForwardsWaitingMax, base::Limit::kControllerForwarding) {}
+
+const aio::SlotQueue* ControllerRouter::slots_of(Lane lane) const {
+  if (lane == Lane::kAdmin) return &admin_slots_;
+  return lane == Lane::kHandovers ? &handover_slots_ : nullptr;
+}
 
 aio::Task<> ControllerRouter::stop() {
   stopping_.cancel();
@@ -130,13 +144,24 @@ ControllerRouter::Patience ControllerRouter::patience_for(kafka::ApiKey key) con
 }
 
 template <typename Request>
-aio::Task<typename Request::Response> ControllerRouter::route(Request request) {
+aio::Task<typename Request::Response> ControllerRouter::route(Request request, const Requester& requester) {
   if (!gate_.enter()) co_return refuse_all(request, ErrorCode::kNotController);
   const Patience patience = patience_for(Request::kApiKey);
-  const base::MonoTime deadline = options_.reactor->now() + patience_of(request, patience.time);
+  base::MonoTime deadline = options_.reactor->now() + patience_of(request, patience.time);
   std::optional<typename Request::Response> response;
+  const aio::SlotQueue* slots = slots_of(patience.lane);
+  aio::SlotQueue::Slot slot;
   while (!stopping_.is_cancelled()) {
+    const bool is_forwarded = options_.leader() != options_.self && options_.leader() != kafka::kNoNode;
+    if (is_forwarded && slots != nullptr && !slot) {
+      const bool had_left = requester.has_left;  // Such a client did not intend to wait for the response.
+      slot = co_await slots->acquire(*options_.reactor, requester.host, deadline, stopping_.token());
+      if (!slot || (requester.has_left && !had_left)) break;
+      // The wait must not leave the controller too little time.
+      deadline = std::max(deadline, options_.reactor->now() + kPatienceMin);
+    }
     if (options_.leader() == options_.self) {
+      slot.reset();
       Request copy = request;
       response = co_await options_.local->ask(*options_.reactor, std::move(copy));
     } else {
@@ -154,7 +179,7 @@ aio::Task<typename Request::Response> ControllerRouter::route(Request request) {
 
 template <typename Request>
 aio::Task<> ControllerRouter::serve(aio::Reactor& home, Call<Request>& call) {
-  auto make = [this, &call] { return route(std::move(call.request)); };
+  auto make = [this, &call] { return route(std::move(call.request), call.requester); };
   call.response = co_await aio::call_on(home, *options_.reactor, std::move(make));
 }
 

@@ -8,6 +8,8 @@
 // Lifetime: stop() completes every call with NOT_CONTROLLER.
 // ERRORS: in the responses; REQUEST_TIMED_OUT when no controller answered in time, UNSUPPORTED_VERSION when
 // it lacks the API. Bounds: one connection of each lane, with ConnectionOptions::in_flight_max requests.
+// Admin requests wait here for a few slots, because the controller handles those of one connection one at a
+// time.
 #pragma once
 
 #include <array>
@@ -17,6 +19,7 @@
 
 #include "base/aio/cancel.h"
 #include "base/aio/gate.h"
+#include "base/aio/slot_queue.h"
 #include "base/aio/transport.h"
 #include "broker/metadata/controller_api.h"
 #include "kafka/client/link.h"
@@ -37,7 +40,7 @@ struct ControllerRouterOptions {
 
 class ControllerRouter final : public ControllerApi {
  public:
-  explicit ControllerRouter(ControllerRouterOptions options) : options_(std::move(options)) {}
+  explicit ControllerRouter(ControllerRouterOptions options);
 
   aio::Task<> stop();
   // Sends the requests that wait for an earlier leader to the new one. The quorum calls this only after it
@@ -63,7 +66,9 @@ class ControllerRouter final : public ControllerApi {
   };
   Patience patience_for(kafka::ApiKey key) const;
   template <typename Request>
-  aio::Task<typename Request::Response> route(Request request);
+  aio::Task<typename Request::Response> route(Request request, const Requester& requester);
+  // Returns null if the lane's requests do not queue.
+  const aio::SlotQueue* slots_of(Lane lane) const;
   // nullopt: nobody answered; worth another try.
   template <typename Request>
   aio::Task<std::optional<typename Request::Response>> ask_leader(const Request& request, Lane lane,
@@ -71,6 +76,8 @@ class ControllerRouter final : public ControllerApi {
 
   const ControllerRouterOptions options_;
   std::array<LeaderLink, kLanes> links_;  // To the leader that was asked last.
+  aio::SlotQueue admin_slots_;
+  aio::SlotQueue handover_slots_;
   aio::CancelSource stopping_;
   aio::Gate gate_;
 };

@@ -19,6 +19,15 @@ base::Counter unclean_elections(
     "kafka_controller_controllerstats_uncleanleaderelections_total",
     "Unclean leader elections by this controller. The elected leader may lack committed records.");
 
+// A backlog of admin requests must not fence brokers, freeze ISRs or keep producers from starting.
+constexpr std::size_t pending_max_for(kafka::ApiKey key) {
+  using enum kafka::ApiKey;
+  const bool is_of_node = key == kBrokerHeartbeat || key == kBrokerRegistration ||
+                          key == kControllerRegistration || key == kAlterPartition ||
+                          key == kAllocateProducerIds || key == kAssignReplicasToDirs;
+  return is_of_node ? 2 * kPendingMax : kPendingMax;
+}
+
 // Only such a leader has to recover.
 bool is_unclean_election(const Record& record) {
   constexpr std::int8_t kRecovering = 1;
@@ -90,7 +99,8 @@ template <typename Request>
 aio::Task<typename Request::Response> MetadataNode::run(Request request) {
   using kafka::ErrorCode;
   if (!can_decide()) co_return refuse_all(request, ErrorCode::kNotController);
-  if (pending_.size() >= kPendingMax) co_return refuse_all(request, ErrorCode::kRequestTimedOut);
+  if (pending_.size() >= pending_max_for(Request::kApiKey))
+    co_return refuse_all(request, ErrorCode::kRequestTimedOut);
   if (!gate_.enter()) co_return refuse_all(request, ErrorCode::kNotController);
   auto decision = controller_.decide(request, at());
   for (const base::MonoTime begin = at().now; can_decide() && at().now < begin + decision.handover_wait;) {

@@ -31,8 +31,8 @@ aio::Task<DescribeQuorumResponse> handle_describe_quorum(RequestContext& context
     refused.error_code = kafka::to_wire(kafka::ErrorCode::kClusterAuthorizationFailed);
     co_return refused;
   }
-  DescribeQuorumResponse response =
-      co_await context.services.controller->ask(context.reactor, std::move(request));
+  DescribeQuorumResponse response = co_await context.services.controller->ask(
+      context.reactor, std::move(request), std::string(context.client_host), context.disconnected);
   if (context.api_version < kVersionWithDirectories) leave_out_directories(response);
   co_return response;
 }

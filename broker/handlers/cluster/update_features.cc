@@ -43,7 +43,8 @@ aio::Task<UpdateFeaturesResponse> handle_update_features(RequestContext& context
     if (std::exchange(update.allow_downgrade, false)) update.upgrade_type = kSafeDowngrade;
     features.push_back(update.feature);
   }
-  auto response = co_await context.services.controller->ask(context.reactor, std::move(request));
+  auto response = co_await context.services.controller->ask(
+      context.reactor, std::move(request), std::string(context.client_host), context.disconnected);
   complete_errors(features, context.api_version, response);
   co_return response;
 }

@@ -100,7 +100,8 @@ aio::Task<> create_in_batches(RequestContext& context, const std::vector<Streams
       }
     }
     if (request.topics.empty()) break;
-    auto response = co_await context.services.controller->ask(context.reactor, std::move(request));
+    auto response = co_await context.services.controller->ask(
+        context.reactor, std::move(request), std::string(context.client_host), context.disconnected);
     mutations.settle(response.topics, response.throttle_time_ms);
     for (const auto& result : response.topics) record_creation(cache, result);
   }

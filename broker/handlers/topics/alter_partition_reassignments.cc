@@ -14,7 +14,8 @@ using security::Operation;
 aio::Task<AlterPartitionReassignmentsResponse> handle_alter_partition_reassignments(
     RequestContext& context, AlterPartitionReassignmentsRequest request) {
   if (may_on_cluster(context, Operation::kAlter))
-    co_return co_await context.services.controller->ask(context.reactor, std::move(request));
+    co_return co_await context.services.controller->ask(
+        context.reactor, std::move(request), std::string(context.client_host), context.disconnected);
   auto refused = refuse_on_cluster(request);
   for (auto& asked : request.topics) {
     auto& results = refused.responses.emplace_back();

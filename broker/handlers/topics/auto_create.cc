@@ -53,7 +53,8 @@ aio::Task<kafka::CreateTopicsResponse> create(RequestContext& context,
   CreateTopicsRequest request;
   request.topics = std::move(topics);
   request.timeout_ms = kCreateTimeoutMs;
-  auto response = co_await context.services.controller->ask(context.reactor, std::move(request));
+  auto response = co_await context.services.controller->ask(
+      context.reactor, std::move(request), std::string(context.client_host), context.disconnected);
   AuditEntries created;
   for (const auto& result : response.topics) {
     const auto error = static_cast<ErrorCode>(result.error_code);

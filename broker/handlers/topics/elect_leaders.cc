@@ -13,7 +13,8 @@ using security::Operation;
 
 aio::Task<ElectLeadersResponse> handle_elect_leaders(RequestContext& context, ElectLeadersRequest request) {
   if (may_on_cluster(context, Operation::kAlter))
-    co_return co_await context.services.controller->ask(context.reactor, std::move(request));
+    co_return co_await context.services.controller->ask(
+        context.reactor, std::move(request), std::string(context.client_host), context.disconnected);
   const auto code = kafka::to_wire(kafka::ErrorCode::kClusterAuthorizationFailed);
   ElectLeadersResponse refused;
   // Version 0 has no place for an error but the partitions.

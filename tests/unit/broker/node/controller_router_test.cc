@@ -7,6 +7,7 @@
 
 #include "base/aio/sim_scheduler.h"
 #include "kafka/error_codes.h"
+#include "tests/support/slow_worker.h"
 #include "tests/unit/kafka/client/fake_cluster.h"
 
 namespace penstock::metadata::controller_router_test {
@@ -112,6 +113,56 @@ TEST_F(ControllerRouterElectionTest, RepeatsOnlyTheRequestsOfTheOldEpochIfTheLea
   EXPECT_EQ(controller(1).calls.size(), 3U);
   EXPECT_EQ(controller(1).connections, 2);
 }
+
+// Controller 1 handles one request at a time.
+class ForwardingOverload : public ControllerRouterElectionTest, public ::testing::WithParamInterface<int> {
+ protected:
+  static constexpr base::Duration kCommitTime = base::milliseconds(50);
+
+  ForwardingOverload() {
+    elect(1);
+    controller(1).handler = [this](const kafka::fake::Call& call, kafka::fake::Stream& stream) {
+      worker.submit([this, call, to = &stream, connection = controller(1).connections] {
+        if (connection != controller(1).connections || std::ranges::count(controller(1).streams, to) == 0)
+          return;
+        to->deliver(kafka::fake::answer(call, kafka::CreateTopicsResponse{.topics = {{.name = "orders"}}}));
+      });
+    };
+  }
+  aio::Task<> create(std::string host, aio::CancelToken disconnected = {}) {
+    kafka::CreateTopicsRequest request{.topics = {{.name = "orders"}}, .timeout_ms = 1000};
+    const auto response = co_await router.ask(reactor, std::move(request), host, std::move(disconnected));
+    if (response.topics.at(0).error_code == 0) ++created[host];
+  }
+
+  testing::SlowWorker worker{reactor, kCommitTime};
+  std::map<std::string, int> created;
+};
+
+TEST_P(ForwardingOverload, CompletesAtCapacityAndServesOtherHosts) {
+  constexpr int kCapacity = 400;
+  for (int tick = 0; tick < kCapacity; ++tick) {
+    for (int i = 0; i < GetParam(); ++i) aio::start_detached(create("storm"));
+    if (tick % 20 == 0) aio::start_detached(create("healthy"));
+    scheduler.run_for(kCommitTime);
+  }
+  EXPECT_GT(created["storm"], kCapacity * 9 / 10);
+  EXPECT_EQ(created["healthy"], kCapacity / 20);
+  scheduler.run_for(base::seconds(2));
+  EXPECT_EQ(worker.job_count(), created["storm"] + created["healthy"]) << "no request was sent in vain";
+  EXPECT_EQ(controller(1).connections, 1);
+}
+
+TEST_P(ForwardingOverload, DropsTheQueuedRequestsOfAClientThatHasLeft) {
+  aio::CancelSource disconnected;
+  for (int i = 0; i < 4 * GetParam(); ++i) aio::start_detached(create("storm", disconnected.token()));
+  scheduler.run_for(kCommitTime / 2);
+  disconnected.cancel();
+  scheduler.run_for(base::seconds(2));
+  EXPECT_EQ(worker.job_count(), 4);
+}
+
+INSTANTIATE_TEST_SUITE_P(TimesCapacity, ForwardingOverload, ::testing::Values(2, 10));
 
 }  // namespace
 }  // namespace penstock::metadata::controller_router_test

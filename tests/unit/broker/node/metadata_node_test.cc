@@ -12,6 +12,7 @@
 #include "broker/node/broker_lifecycle.h"
 #include "broker/raft/snapshot.h"
 #include "tests/support/cold_disk.h"
+#include "tests/support/keep.h"
 #include "tests/support/sim_disk.h"
 
 namespace penstock::metadata::metadata_node_test {
@@ -393,6 +394,37 @@ TEST(MetadataNode, WritesASnapshotAfterTheIntervalWhenThereIsAnythingNew) {
   ASSERT_EQ(snapshots(disk).size(), 2U);
   ImageBuilder read;
   EXPECT_EQ(topics_of(disk, snapshots(disk).back(), read), acked);
+  life.stop(scheduler);
+}
+
+aio::Task<> set_quota(Life& life, int rate, int& accepted) {
+  kafka::AlterClientQuotasRequest request;
+  auto& entry = request.entries.emplace_back();
+  entry.entity.push_back({.entity_type = "user", .entity_name = "alice"});
+  entry.ops.push_back({.key = "producer_byte_rate", .value = static_cast<double>(rate)});
+  const auto response = co_await life.node->ask(life.reactor, std::move(request));
+  if (response.entries.at(0).error_code == 0) ++accepted;
+}
+
+TEST(MetadataNode, AFullQueueOfAdminRequestsCompletesAndStillAdmitsBrokers) {
+  constexpr int kCapacity = 10'000;
+  aio::SimScheduler scheduler(1);
+  base::SeededRandom random(1);
+  penstock::testing::SimDisk disk;
+  format(disk);
+  Life life(scheduler, disk, random);
+  scheduler.run_for(base::seconds(1));
+  for (const int factor : {2, 10}) {
+    int accepted = 0;
+    for (int i = 1; i <= factor * kCapacity; ++i) aio::start_detached(set_quota(life, i, accepted));
+    const kafka::AllocateProducerIdsRequest request{.broker_id = 1,
+                                                    .broker_epoch = life.lifecycle->epoch().value()};
+    std::optional<kafka::AllocateProducerIdsResponse> response;
+    aio::start_detached(penstock::testing::keep(life.node->ask(life.reactor, request), response));
+    scheduler.run_for(base::seconds(5));
+    EXPECT_NEAR(accepted, kCapacity, 1);
+    EXPECT_EQ(response.value().error_code, 0);
+  }
   life.stop(scheduler);
 }
 

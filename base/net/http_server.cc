@@ -33,6 +33,10 @@ constexpr std::size_t kUnreadBytesMax = 64 * 1024;
 constexpr std::size_t kWriteBytesMax = 128 * 1024;
 constexpr std::size_t kConnectionsMax = 64;
 constexpr auto kAcceptBackOff = base::milliseconds(100);
+// A connection is dropped for a new one only if it has stalled for this long, or if this many owe a request.
+constexpr auto kStalledAfter = base::milliseconds(500);
+constexpr std::ptrdiff_t kIdleConnectionsMin = 32;
+constexpr auto kFullRetry = base::milliseconds(10);
 
 bool is_served(http::verb method) {
   return method == http::verb::get || method == http::verb::post || method == http::verb::delete_;
@@ -48,6 +52,8 @@ namespace {
 class Waiter {
  public:
   virtual void drop() = 0;
+  virtual bool is_responding() const = 0;
+  virtual base::MonoTime progressed_at() const = 0;
 
  protected:
   ~Waiter() = default;
@@ -64,6 +70,7 @@ struct HttpServer::Impl : std::enable_shared_from_this<HttpServer::Impl> {
 
   void accept_next();
   void take(tcp::socket socket);
+  bool make_room();
 
   aio::AsioReactor& reactor;
   const Route route;
@@ -105,9 +112,13 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
     channel_->close();
   }
 
+  bool is_responding() const override { return !response_.empty(); }
+  base::MonoTime progressed_at() const override { return progressed_at_; }
+
  private:
   void begin_waiting() {
     end_waiting();
+    progressed_at_ = server_->reactor.now();
     place_ = server_->waiters.insert(server_->waiters.end(), this);
     timer_ = server_->reactor.call_after(kRequestTime, [weak = this->weak_from_this()] {
       if (const auto self = weak.lock()) self->drop();
@@ -198,6 +209,7 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
             [self = this->shared_from_this(), done, keep_alive] { self->write_from(done, keep_alive); });
       }
       done += sent->bytes;
+      progressed_at_ = server_->reactor.now();
       if (done < text.size()) {
         return server_->reactor.post(
             [self = this->shared_from_this(), done, keep_alive] { self->write_from(done, keep_alive); });
@@ -213,6 +225,7 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
   std::optional<http::request_parser<http::string_body>> parser_;
   std::vector<std::shared_ptr<const std::string>> response_;  // The next to be written last.
   aio::TimerId timer_{};
+  base::MonoTime progressed_at_;
   std::optional<std::list<Waiter*>::iterator> place_;  // In the server's waiters.
 };
 
@@ -230,20 +243,37 @@ void HttpServer::Impl::accept_next() {
                             return;
                           }
                           self->take(std::move(socket));
-                          self->accept_next();
                         });
 }
 
 // Sockets that ask nothing must not keep a probe out: the newest comes in for the one that has kept us
 // waiting longest. Only requests that are being served keep their places.
+bool HttpServer::Impl::make_room() {
+  if (connections < kConnectionsMax) return true;
+  const bool has_many_idle =
+      std::ranges::count(waiters, false, &Waiter::is_responding) >= kIdleConnectionsMin;
+  const auto found = std::ranges::find_if(waiters, [&](const Waiter* waiter) {
+    return (has_many_idle && !waiter->is_responding()) ||
+           reactor.now() - waiter->progressed_at() >= kStalledAfter;
+  });
+  if (found == waiters.end()) return false;
+  (*found)->drop();
+  return true;
+}
+
+// While the server is full, further connections wait in the listen backlog.
 void HttpServer::Impl::take(tcp::socket socket) {
-  if (connections >= kConnectionsMax) {
-    if (waiters.empty()) return;
-    waiters.front()->drop();
+  if (!acceptor.is_open()) return;
+  if (!make_room()) {
+    reactor.call_after(kFullRetry, [self = shared_from_this(), socket = std::move(socket)]() mutable {
+      self->take(std::move(socket));
+    });
+    return;
   }
   std::unique_ptr<Channel> channel = std::make_unique<SocketChannel>(std::move(socket));
   if (wrap) channel = wrap(std::move(channel));
   std::make_shared<Session<Impl>>(std::move(channel), shared_from_this())->read();
+  accept_next();
 }
 
 HttpServer::HttpServer(aio::AsioReactor& reactor, Route route, HttpServerOptions options)

@@ -13,6 +13,7 @@
 
 #include "base/aio/asio_reactor.h"
 #include "base/aio/gate.h"
+#include "base/aio/sleep.h"
 #include "base/clock.h"
 
 namespace penstock::net::http_server_test {
@@ -33,7 +34,8 @@ class HttpServerTest : public ::testing::Test {
     thread_.stop_and_join();
   }
 
-  static aio::Task<HttpReply> answer(HttpRequest request) {
+  aio::Task<HttpReply> answer(HttpRequest request) {
+    if (request.target == "/slow") (void)co_await aio::sleep_for(thread_.reactor(), base::milliseconds(50));
     co_return HttpReply{.body = "you asked for " + request.target};
   }
   static aio::Task<> stop(HttpServer& server, std::promise<void>& stopped) {
@@ -67,7 +69,7 @@ class HttpServerTest : public ::testing::Test {
   base::SystemClock clock_;
   aio::BlockingPool pool_{1};
   aio::ReactorThread thread_{clock_, pool_, "test"};
-  HttpServer server_{thread_.reactor(), answer};
+  HttpServer server_{thread_.reactor(), [this](HttpRequest request) { return answer(std::move(request)); }};
   boost::asio::io_context client_;
   std::uint16_t port_ = 0;
 };
@@ -87,6 +89,24 @@ TEST_F(HttpServerTest, SocketsThatAskNothingKeepNobodyOut) {
   EXPECT_TRUE(get(probe, "/healthz").ends_with("you asked for /healthz"));
   EXPECT_TRUE(get(idle.back(), "/late").ends_with("you asked for /late")) << "the newest keep their places";
   EXPECT_EQ(get(idle.front(), "/old"), "") << "the one that asked nothing for longest has gone";
+}
+
+TEST_F(HttpServerTest, RequestsBeyondTheConnectionLimitWaitAndComplete) {
+  const std::string request = "GET /slow HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
+  for (const int factor : {2, 10}) {
+    std::vector<tcp::socket> clients;
+    // The reactor is blocked meanwhile, so all requests arrive at once.
+    on_reactor([&] {
+      for (int i = 0; i < 64 * factor; ++i)
+        boost::asio::write(clients.emplace_back(connect()), boost::asio::buffer(request));
+    });
+    for (tcp::socket& client : clients) {
+      std::string reply;
+      boost::system::error_code ignored;
+      boost::asio::read(client, boost::asio::dynamic_buffer(reply), ignored);
+      ASSERT_TRUE(reply.ends_with("you asked for /slow"));
+    }
+  }
 }
 
 }  // namespace

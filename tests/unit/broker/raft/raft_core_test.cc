@@ -299,5 +299,31 @@ TEST(RaftCore, NothingCommittedIsLostThroughCrashesCutsAndLoss) {
   }
 }
 
+TEST(RaftCore, CommitsWhileTooManyObserversFetch) {
+  constexpr int kObserversMax = 1024;
+  for (const int factor : {2, 10}) {
+    Quorum quorum(3, 4);
+    quorum.run(6000);
+    Node* leader = quorum.leader();
+    ASSERT_NE(leader, nullptr);
+    FetchAsk ask{.epoch = leader->core->epoch(),
+                 .offset = leader->log.end_offset(),
+                 .last_fetched_epoch = leader->log.last_epoch(),
+                 .high_watermark = leader->core->high_watermark(),
+                 .wait = milliseconds(500)};
+    for (int i = 0; i < factor * kObserversMax; ++i) {
+      ask.from.id = NodeId(100 + i);
+      leader->core->receive(quorum.now(), ask);
+    }
+    EXPECT_GE(std::ssize(leader->core->take_effects()), (factor - 1) * kObserversMax)
+        << "those that cannot wait get a response at once";
+    EXPECT_LE(std::ssize(leader->core->progress(quorum.now())), 3 + kObserversMax + 1);
+    ASSERT_TRUE(quorum.propose(7));
+    quorum.run(200);
+    EXPECT_EQ(quorum.leader(), leader);
+    EXPECT_EQ(quorum.committed.back().payload, 7U);
+  }
+}
+
 }  // namespace
 }  // namespace penstock::raft::raft_core_test

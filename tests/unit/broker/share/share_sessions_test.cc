@@ -36,5 +36,21 @@ TEST(ShareSessionsTest, FollowsEpochsAndPartitions) {
   EXPECT_EQ(sessions.advance(key, kCloseSessionEpoch, nullptr).error, kShareSessionNotFound);
 }
 
+TEST(ShareSessionsTest, AnOverloadEvictsNoSessionAndEndsWhenOneCloses) {
+  using enum kafka::ErrorCode;
+  for (const int factor : {2, 10}) {
+    ShareSessions sessions(20);
+    for (int i = 0; i < 20 * factor; ++i)
+      ASSERT_EQ(sessions.open({"g", std::to_string(i)}, {}).error,
+                i < 20 ? kNone : kShareSessionLimitReached);
+    ASSERT_EQ(sessions.list().size(), 20U);
+    for (const auto& [key, id] : sessions.list()) {
+      EXPECT_EQ(sessions.advance(key, 1, nullptr).error, kNone);
+      EXPECT_TRUE(sessions.close(key, id));
+      EXPECT_EQ(sessions.open({"later", std::to_string(id)}, {}).error, kNone);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace penstock::share

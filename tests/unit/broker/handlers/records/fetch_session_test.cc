@@ -280,5 +280,21 @@ TEST(FetchSessions, ServesEveryReactor) {
   EXPECT_EQ(kind, FetchKind::kIncremental);
 }
 
+TEST_F(FetchSessionTest, AnOverloadIsServedWithoutSessionsAndEvictsNoActiveOne) {
+  for (const int factor : {2, 10}) {
+    now_ += std::chrono::minutes(3);
+    const std::vector<std::int32_t> admitted{open({0}), open({0})};
+    for (int i = 2; i < 2 * factor; ++i) {
+      EXPECT_EQ(open({0}), 0);
+      EXPECT_EQ(answer_.is_included, std::vector{true});
+    }
+    for (const std::int32_t id : admitted) {
+      ASSERT_GT(id, 0);
+      EXPECT_EQ(begin(request_of(id, 1)), std::vector{0});
+      EXPECT_EQ(finish({result_of(6)}), id);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace penstock::handlers::fetch_session_test

@@ -18,7 +18,9 @@ using boost::asio::ip::tcp;
 namespace {
 
 // A peer that went away is an ordinary end, not an error.
-base::Result<IoStatus> status_of(ssize_t result, const char* call, const std::string& peer) {
+base::Result<IoStatus> status_of(ssize_t result, const char* call, const std::string& peer,
+                                 SocketBufferShare& buffer) {
+  if (result > 0) buffer.transferred(static_cast<std::size_t>(result));
   if (result >= 0) return IoStatus{.bytes = static_cast<std::size_t>(result)};
   if (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR) return IoStatus{.would_block = true};
   if (errno == ECONNRESET || errno == EPIPE || errno == ENOTCONN || errno == EBADF)
@@ -45,11 +47,14 @@ int take_descriptor(tcp::socket& socket) {
 
 }  // namespace
 
-SocketChannel::SocketChannel(tcp::socket socket, std::shared_ptr<SocketRegistry> registry)
+SocketChannel::SocketChannel(tcp::socket socket, std::shared_ptr<SocketRegistry> registry,
+                             const std::shared_ptr<SocketBufferBudget>& buffers)
     : peer_host_(host_of_peer(socket)),
       socket_(boost::asio::query(socket.get_executor(), boost::asio::execution::context),
               take_descriptor(socket)),
-      registry_(std::move(registry)) {
+      registry_(std::move(registry)),
+      receive_buffer_(buffers, socket_.descriptor(), SocketBufferShare::Direction::kReceive),
+      send_buffer_(buffers, socket_.descriptor(), SocketBufferShare::Direction::kSend) {
   if (registry_) registry_->add(socket_.descriptor());
 }
 
@@ -62,7 +67,7 @@ void SocketChannel::unregister() {
 base::Result<IoStatus> SocketChannel::try_read(std::span<std::uint8_t> into) {
   const ssize_t got = socket_.receive(into);
   if (got == 0) return IoStatus{.is_closed = true};
-  return status_of(got, "read from", peer_host_);
+  return status_of(got, "read from", peer_host_, receive_buffer_);
 }
 
 base::Result<IoStatus> SocketChannel::try_write(std::span<const iovec> parts, bool more) {
@@ -70,11 +75,11 @@ base::Result<IoStatus> SocketChannel::try_write(std::span<const iovec> parts, bo
   // send() is cheaper, because the kernel has no header and no vector to copy.
   if (parts.size() == 1)
     return status_of(::send(socket_.descriptor(), parts[0].iov_base, parts[0].iov_len, flags), "write to",
-                     peer_host_);
+                     peer_host_, send_buffer_);
   msghdr message{};
   message.msg_iov = const_cast<iovec*>(parts.data());
   message.msg_iovlen = parts.size();
-  return status_of(::sendmsg(socket_.descriptor(), &message, flags), "write to", peer_host_);
+  return status_of(::sendmsg(socket_.descriptor(), &message, flags), "write to", peer_host_, send_buffer_);
 }
 
 base::Result<IoStatus> SocketChannel::try_send_file(int descriptor, std::int64_t position,
@@ -85,7 +90,7 @@ base::Result<IoStatus> SocketChannel::try_send_file(int descriptor, std::int64_t
     return base::fail(base::Errc::kIo,
                       fmt::format("send to {}: unexpected end of file at position {}", peer_host_, position));
   }
-  return status_of(sent, "send to", peer_host_);
+  return status_of(sent, "send to", peer_host_, send_buffer_);
 }
 
 void SocketChannel::wait_readable(std::function<void()> ready) { socket_.wait_readable(std::move(ready)); }

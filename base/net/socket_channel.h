@@ -8,6 +8,7 @@
 
 #include "base/aio/socket.h"
 #include "base/net/channel.h"
+#include "base/net/socket_buffers.h"
 #include "base/net/socket_registry.h"
 
 namespace penstock::net {
@@ -16,7 +17,8 @@ class SocketChannel final : public Channel {
  public:
   // Sets the socket non-blocking and TCP_NODELAY. The socket is in `registry` until it is closed.
   explicit SocketChannel(boost::asio::ip::tcp::socket socket,
-                         std::shared_ptr<SocketRegistry> registry = nullptr);
+                         std::shared_ptr<SocketRegistry> registry = nullptr,
+                         const std::shared_ptr<SocketBufferBudget>& buffers = nullptr);
   ~SocketChannel() override;
 
   base::Result<IoStatus> try_read(std::span<std::uint8_t> into) override;
@@ -38,6 +40,8 @@ class SocketChannel final : public Channel {
   const std::string peer_host_;
   aio::Socket socket_;
   std::shared_ptr<SocketRegistry> registry_;
+  SocketBufferShare receive_buffer_;
+  SocketBufferShare send_buffer_;
 };
 
 }  // namespace penstock::net

@@ -52,8 +52,12 @@ boost::system::error_code open_socket(tcp::acceptor& socket, const tcp::endpoint
 class SocketAcceptor final : public Acceptor {
  public:
   SocketAcceptor(std::string host, std::uint16_t port, aio::AsioReactor& accepting,
-                 std::vector<aio::AsioReactor*> reactors)
-      : host_(std::move(host)), port_(port), reactors_(std::move(reactors)), accepting_(accepting) {}
+                 std::vector<aio::AsioReactor*> reactors, std::shared_ptr<SocketBufferBudget> buffers)
+      : host_(std::move(host)),
+        port_(port),
+        reactors_(std::move(reactors)),
+        accepting_(accepting),
+        buffers_(std::move(buffers)) {}
   ~SocketAcceptor() override { close(); }
 
   base::Result<> check_port() override { return open(PortUse::kCheck); }
@@ -169,7 +173,7 @@ class SocketAcceptor final : public Acceptor {
         accepted(base::fail(base::Error::from_errno(code.value(), "accept")));
       } else {
         accepted(std::make_unique<SocketChannel>(
-            std::move(socket), std::shared_ptr<SocketRegistry>(registries_, &registries_->at(at))));
+            std::move(socket), std::shared_ptr<SocketRegistry>(registries_, &registries_->at(at)), buffers_));
       }
       return;
     }
@@ -180,6 +184,7 @@ class SocketAcceptor final : public Acceptor {
   const std::uint16_t port_;
   const std::vector<aio::AsioReactor*> reactors_;
   aio::AsioReactor& accepting_;
+  const std::shared_ptr<SocketBufferBudget> buffers_;
   // Each socket has the registry at its index. The array has a fixed size, because other threads iterate over
   // it.
   const std::shared_ptr<Registries> registries_ = std::make_shared<Registries>();
@@ -192,9 +197,11 @@ class SocketAcceptor final : public Acceptor {
 
 std::unique_ptr<Acceptor> make_socket_acceptor(std::string host, std::uint16_t port,
                                                std::vector<aio::AsioReactor*> reactors,
-                                               aio::AsioReactor* accepting) {
+                                               aio::AsioReactor* accepting,
+                                               std::shared_ptr<SocketBufferBudget> buffers) {
   if (accepting == nullptr) accepting = reactors.front();
-  return std::make_unique<SocketAcceptor>(std::move(host), port, *accepting, std::move(reactors));
+  return std::make_unique<SocketAcceptor>(std::move(host), port, *accepting, std::move(reactors),
+                                          std::move(buffers));
 }
 
 }  // namespace penstock::net

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/aio/asio_reactor.h"
+#include "base/net/socket_buffers.h"
 #include "broker/net/acceptor.h"
 
 namespace penstock::net {
@@ -16,6 +17,7 @@ namespace penstock::net {
 // to 16. `reactors` is not empty.
 std::unique_ptr<Acceptor> make_socket_acceptor(std::string host, std::uint16_t port,
                                                std::vector<aio::AsioReactor*> reactors,
-                                               aio::AsioReactor* accepting = nullptr);
+                                               aio::AsioReactor* accepting = nullptr,
+                                               std::shared_ptr<SocketBufferBudget> buffers = nullptr);
 
 }  // namespace penstock::net

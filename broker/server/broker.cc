@@ -86,6 +86,7 @@ base::Result<> Broker::start(const std::function<bool()>& is_stop_wanted) {
   environment_ = std::make_unique<ThreadEnvironment>(lanes, node.context.server.blocking_thread_count());
   node.context.environment = environment_.get();
   node.requests.set_default_memory(available_memory() / 4);
+  environment_->limit_socket_buffers(available_memory() / 8);
   base::raise_open_files_max();
   base::keep_spare_files(kSpareFiles);
   TRY(open_directory(node, is_stop_wanted));

@@ -34,6 +34,7 @@ EXPECTED_REASONS = (
     "a sanitizer's runtime wants to be loaded before everything else",
     "cutting the network needs root",
     "this kernel takes no such wishes",  # Linux before 6.12 has no per-thread time slices.
+    "SO_BUF_LOCK needs Linux 5.14",
     "this kubelet measures no disks",
     "the vptr check of UBSan needs a free file descriptor",
 )

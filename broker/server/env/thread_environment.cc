@@ -136,7 +136,8 @@ std::unique_ptr<net::Acceptor> ThreadEnvironment::acceptor(std::string host, std
   std::vector<aio::AsioReactor*> found;
   for (const aio::Reactor* reactor : reactors) found.push_back(&ours(*reactor));
   return net::make_socket_acceptor(std::move(host), port, std::move(found),
-                                   reactors == lane_reactors_ ? &accepting_.reactor() : nullptr);
+                                   reactors == lane_reactors_ ? &accepting_.reactor() : nullptr,
+                                   socket_buffers_);
 }
 
 base::Result<std::unique_ptr<net::HttpServer>> ThreadEnvironment::serve_http(const std::string& host,

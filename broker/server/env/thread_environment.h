@@ -11,6 +11,7 @@
 #include "base/aio/asio_reactor.h"
 #include "base/aio/turn_watch.h"
 #include "base/clock.h"
+#include "base/net/socket_buffers.h"
 #include "broker/server/env/environment.h"
 
 namespace penstock::server {
@@ -21,6 +22,10 @@ class ThreadEnvironment final : public Environment {
   ~ThreadEnvironment() override;
   // Ends and joins every thread: nothing runs any more.
   void stop();
+  // Bounds the kernel's buffers for the connections of the listeners that are created from now on.
+  void limit_socket_buffers(std::size_t bytes) {
+    socket_buffers_ = std::make_shared<net::SocketBufferBudget>(clock_, bytes);
+  }
 
   base::Disk& disk() override { return disk_; }
   base::Random& random() override { return random_; }
@@ -46,6 +51,7 @@ class ThreadEnvironment final : public Environment {
   aio::AsioReactor& ours(const aio::Reactor& reactor);
 
   base::SystemClock clock_;
+  std::shared_ptr<net::SocketBufferBudget> socket_buffers_;
   base::SystemRandom random_;
   base::PosixDisk disk_;
   std::unique_ptr<aio::BlockingPool> pool_;

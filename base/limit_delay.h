@@ -16,6 +16,7 @@ namespace penstock::base {
 
 enum class Limit : std::uint8_t {
   kRequestMemory,
+  kResponseMemory,
   kLeaderReplicationThrottle,
   kFollowerReplicationThrottle,
   kDiskReads,
@@ -38,6 +39,8 @@ struct LimitDescription {
 
 inline constexpr LimitDescription kLimits[] = {
     {Limit::kRequestMemory, "request_memory", "queued.max.request.bytes", "requests",
+     "Give the broker more memory, or raise queued.max.request.bytes"},
+    {Limit::kResponseMemory, "response_memory", "queued.max.request.bytes", "requests with large responses",
      "Give the broker more memory, or raise queued.max.request.bytes"},
     {Limit::kLeaderReplicationThrottle, "leader_replication_throttle", "leader.replication.throttled.rate",
      "replicas that catch up from this broker",

@@ -1,27 +1,23 @@
-// How much memory the requests of all connections may take together: what was received, is being worked on,
-// or waits to be sent.
-//
-// Nothing is refused. Who wants to read more than there is room for waits: the more it holds, the earlier, so
-// that a few large requests leave room for many small ones. One at a time may go past the bound (MemoryPass):
-// what has begun can end, also when all of it is used up.
+// Counts the memory that many owners hold together, against a limit. The budget refuses nothing by itself:
+// its users decide what waits. A charge may name an account, which shows who holds the memory.
 //
 // Threads: any; relaxed atomics.
-// Lifetime: outlives every charge and pass.
+// Lifetime: It outlives every charge.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <utility>
 
 namespace penstock::base {
 
 class MemoryBudget {
  public:
-  // Who holds no more than this does not wait for large ones.
-  static constexpr std::size_t kSmallBytes = 256 * 1024;
-  // And who holds no more than this not for those either. It is less than a charge counts: however many
-  // begin a request and stop, they do not keep each other waiting.
-  static constexpr std::size_t kTinyBytes = 8 * 1024;
+  using Account = std::uint8_t;
+  static constexpr Account kNoAccount = UINT8_MAX;
 
   explicit MemoryBudget(std::size_t bytes_max) : bytes_max_(bytes_max) {}
   MemoryBudget(const MemoryBudget&) = delete;
@@ -29,34 +25,25 @@ class MemoryBudget {
 
   std::size_t bytes_max() const { return bytes_max_; }
   std::size_t used() const { return used_.load(std::memory_order_relaxed); }
-  void take(std::size_t bytes) { used_.fetch_add(bytes, std::memory_order_relaxed); }
-  void give(std::size_t bytes) { used_.fetch_sub(bytes, std::memory_order_relaxed); }
-
-  // Tiny ones may use all of it, small ones three quarters. Large ones share one half, and each may hold as
-  // much as is left of that: N of them get an N+1st each.
-  bool has_room(std::size_t held, std::size_t more) const {
-    const std::size_t now = used();
-    if (held + more <= kTinyBytes) return now < bytes_max_;
-    if (held + more <= kSmallBytes) return now < bytes_max_ / 4 * 3;
-    return now + held + more <= bytes_max_ / 2;
-  }
+  std::size_t used_by(Account account) const { return accounts_[account].load(std::memory_order_relaxed); }
   bool is_spent() const { return used() >= bytes_max_; }
-  bool is_half_spent() const { return used() >= bytes_max_ / 2; }
+  // While this is true, users allocate no more than they need.
+  bool is_short() const { return used() >= bytes_max_ / 2 || waiting() > 0; }
 
-  // How many wait for room.
+  // Returns the number of connections that wait for this memory.
   std::size_t waiting() const { return waiting_.load(std::memory_order_relaxed); }
   void add_waiting(std::ptrdiff_t change) {
     waiting_.fetch_add(static_cast<std::size_t>(change), std::memory_order_relaxed);
   }
 
  private:
-  friend class MemoryPass;
+  friend class MemoryCharge;
 
   const std::size_t bytes_max_;
+  std::atomic<std::size_t> waiting_ = 0;
   // Apart from what others write.
   alignas(64) std::atomic<std::size_t> used_ = 0;
-  alignas(64) std::atomic<std::size_t> waiting_ = 0;
-  std::atomic<bool> is_pass_out_ = false;
+  std::array<std::atomic<std::size_t>, kNoAccount + 1> accounts_{};
 };
 
 // What one owner has taken; given back with it. Without a budget nothing is counted.
@@ -66,54 +53,48 @@ class MemoryCharge {
   // Changes below it are not worth the budget's cache line.
   static constexpr std::size_t kStepBytes = 32 * 1024;
 
-  explicit MemoryCharge(MemoryBudget* budget, std::size_t bytes = 0) : budget_(budget) { set(bytes); }
+  explicit MemoryCharge(MemoryBudget* budget, std::size_t bytes = 0,
+                        MemoryBudget::Account account = MemoryBudget::kNoAccount)
+      : budget_(budget), account_(account) {
+    set(bytes);
+  }
+  // Takes exactly `bytes`, unless more than `used_max` would then be in use.
+  static std::optional<MemoryCharge> try_take(MemoryBudget& budget, std::size_t bytes, std::size_t used_max) {
+    std::size_t used = budget.used();
+    do {
+      if (used + bytes > used_max) return std::nullopt;
+    } while (!budget.used_.compare_exchange_weak(used, used + bytes, std::memory_order_relaxed));
+    MemoryCharge charge(&budget);
+    charge.bytes_ = bytes;
+    return charge;
+  }
   ~MemoryCharge() { set(0); }
-  MemoryCharge(const MemoryCharge&) = delete;
-  MemoryCharge& operator=(const MemoryCharge&) = delete;
+  MemoryCharge(MemoryCharge&& other) noexcept
+      : budget_(other.budget_), account_(other.account_), bytes_(std::exchange(other.bytes_, 0)) {}
+  MemoryCharge& operator=(MemoryCharge other) noexcept {
+    std::swap(budget_, other.budget_);
+    std::swap(account_, other.account_);
+    std::swap(bytes_, other.bytes_);
+    return *this;
+  }
+
+  MemoryBudget* budget() const { return budget_; }
+  std::size_t bytes() const { return bytes_; }
 
   // The owner holds so much now, counted in whole steps.
   void set(std::size_t bytes) {
     const std::size_t wanted = bytes - bytes % kStepBytes;
     if (budget_ == nullptr || wanted == bytes_) return;
-    if (wanted > bytes_) {
-      budget_->take(wanted - bytes_);
-    } else {
-      budget_->give(bytes_ - wanted);
-    }
-    bytes_ = wanted;
+    const std::size_t change = wanted - std::exchange(bytes_, wanted);  // A decrease wraps around.
+    budget_->used_.fetch_add(change, std::memory_order_relaxed);
+    if (account_ != MemoryBudget::kNoAccount)
+      budget_->accounts_[account_].fetch_add(change, std::memory_order_relaxed);
   }
 
  private:
-  MemoryBudget* const budget_;
+  MemoryBudget* budget_;
+  MemoryBudget::Account account_;
   std::size_t bytes_ = 0;
-};
-
-// The leave to go past the budget, which one has at a time; given back with it.
-class MemoryPass {
- public:
-  MemoryPass() = default;
-  // Empty when somebody has it.
-  static MemoryPass ask(MemoryBudget& budget) {
-    if (budget.is_pass_out_.exchange(true)) return {};
-    return MemoryPass(&budget);
-  }
-  ~MemoryPass() { give_back(); }
-  MemoryPass(MemoryPass&& other) noexcept : budget_(std::exchange(other.budget_, nullptr)) {}
-  MemoryPass& operator=(MemoryPass&& other) noexcept {
-    if (this != &other) {
-      give_back();
-      budget_ = std::exchange(other.budget_, nullptr);
-    }
-    return *this;
-  }
-  explicit operator bool() const { return budget_ != nullptr; }
-
- private:
-  explicit MemoryPass(MemoryBudget* budget) : budget_(budget) {}
-  void give_back() {
-    if (budget_ != nullptr) std::exchange(budget_, nullptr)->is_pass_out_ = false;
-  }
-  MemoryBudget* budget_ = nullptr;
 };
 
 }  // namespace penstock::base

@@ -44,6 +44,8 @@ class Channel {
   // nothing, if it cannot move now. After true, only attach() or the destructor may be called, on any thread.
   virtual bool detach() { return false; }
   virtual void attach(aio::Reactor& /*reactor*/) {}
+  // Returns whether the peer is waiting for work on another thread, such as a step of the TLS handshake.
+  virtual bool is_busy() const { return false; }
   // "127.0.0.1", without port.
   virtual const std::string& peer_host() const = 0;
   // The subject of the trusted certificate that it has shown, or empty. Known once bytes have been read.

@@ -42,9 +42,18 @@ Reply malformed_reply(const RequestContext& context, const base::Error& error) {
   return closing_reply();
 }
 
+base::MemoryCharge charge_memory(const RequestContext& context, std::size_t bytes) {
+  return base::MemoryCharge(context.services.memory, bytes,
+                            static_cast<base::MemoryBudget::Account>(context.api_key));
+}
+
+bool is_memory_short(const RequestContext& context) {
+  return context.services.memory != nullptr && context.services.memory->is_short();
+}
+
 base::MemoryCharge let_go_of_frame(RequestContext& context, std::size_t body_bytes) {
   context.frame.reset();
-  return base::MemoryCharge(context.services.memory, kDecodedSize * body_bytes);
+  return charge_memory(context, kDecodedSize * body_bytes);
 }
 
 }  // namespace penstock::handlers

@@ -121,6 +121,9 @@ Reply encode_reply(const RequestContext& context, base::Result<> encoded, base::
                    std::vector<kafka::RecordsPiece> pieces);
 // Logs why a body could not be decoded, at most one line a second per reactor, and closes.
 Reply malformed_reply(const RequestContext& context, const base::Error& error);
+// Counts memory that a handler holds against the response memory of its API.
+base::MemoryCharge charge_memory(const RequestContext& context, std::size_t bytes);
+bool is_memory_short(const RequestContext& context);
 // Lets go of the request's bytes. What was decoded from `body_bytes` of them counts as long as the charge
 // lives.
 base::MemoryCharge let_go_of_frame(RequestContext& context, std::size_t body_bytes);

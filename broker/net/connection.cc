@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/net/logger.h"
+#include "kafka/api_keys.h"
 
 namespace penstock::net {
 
@@ -13,6 +14,17 @@ namespace {
 constexpr std::size_t kReadsPerTurnMax = 8;
 // A connection that has sent this much lets the others run. With TLS, that is one encrypted write.
 constexpr std::size_t kWriteBytesPerTurn = 128 << 10;
+constexpr base::Duration kAuthenticationCheckInterval = base::seconds(1);
+constexpr std::size_t kAwaitedRequestBytesMax = 256 << 10;
+
+// Returns whether other requests hold their memory until this one has started. The members of a group wait
+// for each other, and producers wait for replicas.
+bool is_awaited_by_others(base::ByteSpan frame, const RequestSink& sink) {
+  if (frame.size() > kAwaitedRequestBytesMax) return false;
+  const auto api = static_cast<kafka::ApiKey>(RequestTally::kind_of(frame));
+  return api == kafka::ApiKey::kJoinGroup || api == kafka::ApiKey::kSyncGroup ||
+         (api == kafka::ApiKey::kFetch && sink.is_of_node(frame));
+}
 }  // namespace
 
 Connection::Connection(Session session, std::unique_ptr<Channel> channel, aio::Reactor& reactor,
@@ -25,7 +37,7 @@ Connection::Connection(Session session, std::unique_ptr<Channel> channel, aio::R
       limits_(std::move(limits)),
       closed_(std::move(closed)),
       in_(limits_.frame_bytes_max, budget()),
-      out_(budget()),
+      out_(limits_.memory ? &limits_.memory->responses() : nullptr),
       last_{.at = reactor.now()} {}
 
 Connection::~Connection() = default;
@@ -45,7 +57,7 @@ void Connection::resume() {
 
 bool Connection::is_between_requests() const {
   const bool has_work = !slots_.empty() || held_ || in_.pending_bytes() > 0 || !out_.is_empty();
-  const bool is_waiting = is_write_armed_ || is_memory_awaited_ || is_resting_ || is_deaf() || pass_.leave;
+  const bool is_waiting = is_write_armed_ || is_memory_awaited_ || is_resting_ || is_deaf();
   return !is_closed_ && !is_taking_ && !has_work && !is_waiting;
 }
 
@@ -68,9 +80,15 @@ std::optional<Connection::Detached> Connection::detach() {
 // Who says nothing at all costs next to nothing, and gives its place first: a controller watches brokers so.
 void Connection::await_login() {
   if (is_closed_ || !is_stranger() || manners_.login != aio::TimerId::kNone) return;
-  manners_.login = reactor_.call_after(kLoginMax, [weak = weak_from_this()] {
+  check_authentication_later(kLoginMax);
+}
+
+void Connection::check_authentication_later(base::Duration left) {
+  if (left <= base::Duration::zero())
+    return fail({base::Errc::kTimedOut, "authentication did not complete in time"});
+  manners_.login = reactor_.call_after(kAuthenticationCheckInterval, [weak = weak_from_this(), left] {
     if (const auto self = weak.lock())
-      self->fail({base::Errc::kTimedOut, "authentication did not complete in time"});
+      self->check_authentication_later(self->is_idle() ? left - kAuthenticationCheckInterval : left);
   });
 }
 
@@ -89,13 +107,13 @@ void Connection::lift_limits() {
 }
 
 void Connection::mute(base::Duration time) {
-  if (pass_.is_to_read()) pass_ = {};  // Nobody else is to wait that long.
   manners_.muted_until = std::max(manners_.muted_until, reactor_.now() + time);
   reactor_.cancel(manners_.mute);
   manners_.mute = reactor_.call_at(manners_.muted_until, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self) return;
     self->manners_.mute = {};
+    self->set_active();
     self->timed([&] { self->go_on(); });
   });
 }
@@ -118,7 +136,7 @@ void Connection::close() {
   reactor_.cancel(linger_timer_);
   held_.reset();
   session_.node_place.reset();
-  pass_ = {};
+  ticket_.reset();
   disconnected_.cancel();
   // Slots stay until their requests end; they find the connection closed.
   if (auto closed = std::exchange(closed_, nullptr)) closed(session_.id);
@@ -142,12 +160,11 @@ void Connection::arm_read() {
 }
 
 void Connection::read_ready() {
-  for (std::size_t i = 0; i < kReadsPerTurnMax && read_once(i == 0); ++i) {
+  for (std::size_t i = 0; i < kReadsPerTurnMax && read_once(); ++i) {
   }
   if (is_closed_) return;
   // An idle connection holds no buffer.
   in_.release_if_empty();
-  if (pass_.is_to_read() && !held_ && in_.pending_bytes() == 0) pass_ = {};
   go_on();
 }
 
@@ -162,8 +179,8 @@ void Connection::go_on() {
   arm_read();
 }
 
-bool Connection::read_once(bool is_readable) {
-  if (is_closed_ || held_ || is_alone_running_ || is_deaf() || !has_memory_to_read(is_readable)) return false;
+bool Connection::read_once() {
+  if (is_closed_ || held_ || is_alone_running_ || is_deaf() || !has_memory_to_read()) return false;
   const auto space = in_.space();
   const auto status = channel_->try_read(space);
   if (!status) {
@@ -184,7 +201,7 @@ bool Connection::read_once(bool is_readable) {
   return !is_closed_ && status->bytes == space.size();
 }
 
-bool Connection::has_memory_to_read(bool is_readable) {
+bool Connection::has_memory_to_read() {
   if (is_stranger()) {
     // A usual login fits into the first block, which is always to be had.
     if (in_.pending_bytes() == 0 || in_.next_block_bytes() == 0 || !limits_.strangers_memory->is_spent())
@@ -192,51 +209,85 @@ bool Connection::has_memory_to_read(bool is_readable) {
     fail({base::Errc::kLimitExceeded, "the memory limit for unauthenticated connections is exhausted"});
     return false;
   }
-  if (!limits_.memory || pass_.is_to_read()) return true;
-  const std::size_t more = in_.next_block_bytes();
-  const std::size_t held = in_.pending_bytes() + bytes_in_flight_ + out_.memory_bytes();
-  if (more == 0 || limits_.memory->budget().has_room(held, more)) return true;
-  // Room, and a pass, is only for who has something to read. The socket will tell.
-  if (!is_readable) return false;
-  is_memory_awaited_ = true;
-  limits_.memory->wait(held, more, [weak = weak_from_this()](base::MemoryPass pass) {
-    const auto self = weak.lock();
-    if (self && !self->is_closed_) self->memory_came(std::move(pass));
-  });
+  if (is_memory_awaited_) return false;
+  if (!limits_.memory || !in_.needs_admission()) return true;
+  const std::size_t bytes = in_.unfinished_frame_bytes();
+  const RequestMemory::Claim claim{
+      .bytes = bytes, .speed = session_.speed.of_request(bytes), .held_bytes = in_.charged_bytes()};
+  if (auto granted = limits_.memory->requests().try_admit(claim)) {
+    in_.admit(std::move(*granted));
+    return true;
+  }
+  ticket_ = limits_.memory->requests().enqueue(claim, reactor_.now());
+  await_memory(base::Limit::kRequestMemory, &Connection::try_resume_reading);
   return false;
 }
 
-void Connection::memory_came(base::MemoryPass pass) {
-  is_memory_awaited_ = false;
-  if (pass && !is_deaf()) {
-    pass_ = {.leave = std::move(pass), .since = reactor_.now(), .request = std::nullopt};
-    reactor_.call_after(kPassAloneMax, [weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->share_pass();
-    });
-  }
-  set_active();
-  read_ready();
+void Connection::await_memory(base::Limit limit, bool (Connection::*try_resume)()) {
+  is_memory_awaited_ = true;
+  memory_awaited_since_ = reactor_.now();
+  limits_.memory->wait(limit, [weak = weak_from_this(), try_resume] {
+    const auto self = weak.lock();
+    return !self || self->is_closed_ || (*self.*try_resume)();
+  });
 }
 
-// A small request that is still being worked on waits for somebody: a follower, the other members of a group.
-// They may be among those that are not read, and it holds next to nothing.
-void Connection::share_pass() {
-  const bool is_being_worked_on = pass_.request ? *pass_.request >= first_sequence_ : held_.has_value();
-  const std::size_t held = bytes_in_flight_ + (held_ ? held_->bytes.size() : 0) + out_.memory_bytes();
-  if (is_being_worked_on && held <= base::MemoryBudget::kSmallBytes) pass_ = {};
+void Connection::stop_waiting_for_memory() {
+  is_reset_wanted_ = true;
+  fail(
+      {base::Errc::kTimedOut, "timed out waiting for request or response memory (queued.max.request.bytes)"});
+}
+
+bool Connection::try_resume_reading() {
+  if (!ticket_->is_decided) return false;
+  std::optional<base::MemoryCharge> granted = std::move(std::exchange(ticket_, nullptr)->granted);
+  is_memory_awaited_ = false;
+  if (is_deaf()) return true;  // Others must not wait for its quota. It queues again when it reads again.
+  if (!granted) {
+    stop_waiting_for_memory();
+    return true;
+  }
+  in_.admit(std::move(*granted));
+  set_active();
+  receiving_since_ = last_.at;
+  timed([this] { read_ready(); });
+  return true;
+}
+
+bool Connection::has_memory_to_start(base::ByteSpan frame) {
+  if (!limits_.memory || std::exchange(has_waited_to_start_, false)) return true;
+  if (limits_.memory->has_response_memory(RequestTally::kind_of(frame), false)) return true;
+  if (is_stranger() || is_awaited_by_others(frame, sink_)) return true;
+  await_memory(base::Limit::kResponseMemory, &Connection::try_resume_starting);
+  return false;
+}
+
+bool Connection::try_resume_starting() {
+  if (!held_) return true;  // The connection is lingering.
+  if (!limits_.memory->has_response_memory(RequestTally::kind_of(held_->bytes), true)) {
+    if (reactor_.now() - memory_awaited_since_ >= RequestMemory::kWaitMax) stop_waiting_for_memory();
+    return is_closed_;
+  }
+  is_memory_awaited_ = false;
+  has_waited_to_start_ = true;
+  timed([this] { go_on(); });
+  return true;
 }
 
 bool Connection::is_in_the_way() const {
+  if (!limits_.memory) return false;
   const base::MonoTime now = reactor_.now();
-  const bool is_pass_with_client = pass_.request ? !out_.is_empty() : pass_.leave && !held_;
-  if (is_pass_with_client && now - pass_.since > kPassMax) return true;
-  const bool is_client_due = !out_.is_empty() || (is_idle() && is_read_armed_ && in_.pending_bytes() > 0);
-  return is_client_due && now - last_.at > kStalledMax;
+  const bool is_stalled = now - last_.at > kStalledMax;
+  if (is_stalled && out_.charged_bytes() > 0 && limits_.memory->responses().waiting() > 0) return true;
+  if (limits_.memory->requests().waiting() == 0) return false;
+  if (is_stalled && held_ && !out_.is_empty()) return true;
+  if (!receiving_since_ || in_.charged_bytes() == 0 || !is_read_armed_ || is_deaf()) return false;
+  return now - *receiving_since_ > (is_stalled ? kStalledMax : kReceiveMax);
 }
 
 bool Connection::may_start(base::ByteSpan frame) const {
-  const bool is_memory_spent = limits_.memory && limits_.memory->budget().is_spent();
-  if (is_deaf()) return false;
+  if (is_deaf() || is_memory_awaited_) return false;
+  const bool is_memory_spent = limits_.memory && limits_.memory->responses().is_spent();
   if (is_resting_ || out_.bytes() > (is_memory_spent || is_stranger() ? 0 : limits_.out_bytes_max))
     return false;
   if (slots_.empty()) return true;
@@ -246,6 +297,12 @@ bool Connection::may_start(base::ByteSpan frame) const {
   if (running_api_ == kProduceApiKey && (was_slow_ || is_slow(slots_.front()))) return false;
   return slots_.size() < limits_.requests_in_flight_max &&
          bytes_in_flight_ + frame.size() <= limits_.bytes_in_flight_max;
+}
+
+void Connection::record_arrival() {
+  const std::optional<base::MonoTime> since = std::exchange(receiving_since_, std::nullopt);
+  if (held_->bytes.size() <= FrameBuffer::kShortBlockBytes) return;
+  session_.speed.record(held_->bytes.size(), since ? reactor_.now() - *since : base::Duration::zero());
 }
 
 void Connection::take_frames() {
@@ -260,6 +317,7 @@ void Connection::take_frames() {
       }
       if (!*next) break;
       held_ = std::move(**next);
+      record_arrival();
       if (limits_.is_for_nodes && !is_stranger() && !sink_.is_of_node(held_->bytes)) {
         is_taking_ = false;
         return close();
@@ -273,11 +331,13 @@ void Connection::take_frames() {
       rest();
       break;
     }
+    if (!has_memory_to_start(held_->bytes)) break;
     --turn_left_;
     Frame frame = std::move(*held_);
     held_.reset();
     start_request(std::move(frame));
   }
+  if (!receiving_since_ && !held_ && in_.pending_bytes() > 0) receiving_since_ = reactor_.now();
   is_taking_ = false;
 }
 
@@ -300,7 +360,6 @@ void Connection::set_active() {
 void Connection::start_request(Frame frame) {
   set_active();
   const std::uint64_t sequence = first_sequence_ + slots_.size();
-  if (pass_.is_to_read()) pass_.request = sequence;
   slots_.push_back(
       Slot{.request_bytes = frame.bytes.size(), .started_at = last_.at, .response = std::nullopt});
   if (limits_.tally != nullptr) {
@@ -333,7 +392,6 @@ void Connection::complete(std::uint64_t sequence, Response response) {
   done.response = std::move(response);
   was_slow_ = !is_taking_ && is_slow(done);
   if (done.times.weight > 0) done.times.ready = reactor_.now();
-  if (pass_.request == sequence) pass_.since = reactor_.now();
   while (!slots_.empty() && slots_.front().response && !close_after_out_) {
     Slot slot = std::move(slots_.front());
     slots_.pop_front();
@@ -363,7 +421,7 @@ void Connection::send(Slot& slot) {
   Response& response = *slot.response;
   const std::size_t before = out_.bytes();
   std::size_t bytes = 0;
-  for (OutPart& part : response.parts) bytes += out_.push(std::move(part));
+  for (OutPart& part : response.parts) bytes += out_.push(std::move(part), running_api_);
   affinity_.note(response.partition_lane, slot.request_bytes + bytes);
   if (limits_.tally == nullptr) return;
   limits_.tally->count_response(bytes);
@@ -380,7 +438,6 @@ void Connection::flush() {
     written += *bytes;
   }
   if (is_closed_ || !out_.is_empty()) return;
-  if (pass_.request && *pass_.request < first_sequence_) pass_ = {};
   if (close_after_out_) return close();
   if (is_ending_ && slots_.empty() && linger_timer_ == aio::TimerId::kNone) linger();
 }
@@ -388,7 +445,8 @@ void Connection::flush() {
 // Closing a socket with unread requests would reset it, and the client could lose responses that it has not
 // read.
 void Connection::linger() {
-  pass_ = {};
+  held_.reset();
+  in_ = FrameBuffer(0);
   channel_->shut_down_writes();
   linger_timer_ = reactor_.call_after(kLingerMax, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->close();

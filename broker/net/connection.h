@@ -4,9 +4,7 @@
 // requests of one pipelined API (Produce, Fetch) run side by side. Any other request waits until those before
 // it are answered, so it sees their effects, as in Kafka.
 // Reading stops while a lone request runs or while too much is in flight, so a client that does not
-// read its answers costs a bounded amount. What all connections hold together is bounded by the budget of
-// their MemoryGate: past it, sockets are read later. One request at a time may go past it, the next one when
-// the answer of the first has been written.
+// read its answers costs a bounded amount. Their MemoryGate bounds what all connections hold together.
 //
 // Threads: one reactor.
 // Lifetime: shared; kept alive by its pending operations, and by requests that run. After close() the owner's
@@ -79,7 +77,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // When a request last came whole, kProgressBytes of one had come, or bytes of an answer went: a client that
   // lets a request trickle in is not active.
   base::MonoTime last_active() const { return last_.at; }
-  bool is_idle() const { return slots_.empty(); }
+  // Returns false while the client waits for the broker.
+  bool is_idle() const { return slots_.empty() && !is_memory_awaited_ && !channel_->is_busy(); }
   // Whether a request has ever come whole, from somebody who is known.
   bool has_asked() const { return !is_stranger() && (first_sequence_ > 0 || !slots_.empty()); }
   // Whether it holds memory that others wait for, and its client does nothing to let go of it: a request does
@@ -88,11 +87,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   static constexpr std::size_t kProgressBytes = 64 * 1024;
   static constexpr base::Duration kStalledMax = base::seconds(10);
-  // For the rest of a request that goes past the budget, and again for the client to take its answer.
-  static constexpr base::Duration kPassMax = base::seconds(60);
-  // A small request past the budget that takes longer waits for others, which must be read for that.
-  static constexpr base::Duration kPassAloneMax = base::seconds(1);
-  // From a stranger's first byte until it has shown who it is.
+  // A request that trickles in may hold memory for this long while others wait.
+  static constexpr base::Duration kReceiveMax = base::seconds(300);
+  // A client has this long from its first byte to authenticate, without the time that it waits for the
+  // broker.
   static constexpr base::Duration kLoginMax = base::seconds(10);
   // After the last response, the client has this long to close its end.
   static constexpr base::Duration kLingerMax = base::seconds(30);
@@ -114,23 +112,30 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool is_deaf() const { return close_after_out_ || is_ending_ || manners_.mute != aio::TimerId::kNone; }
   bool is_slow(const Slot& slot) const { return reactor_.now() - slot.started_at > kPipelinedProduceMax; }
   void await_login();
+  void check_authentication_later(base::Duration left);
   bool greet();
   void lift_limits();
   void mute(base::Duration time);
   template <typename Work>
   void timed(Work work);
   void read_ready();
-  bool read_once(bool is_readable);
+  bool read_once();
   void take_frames();
   void go_on();
   void start_request(Frame frame);
   static aio::Task<> run_request(std::shared_ptr<Connection> self, std::uint64_t sequence, Frame frame);
   void complete(std::uint64_t sequence, Response response);
   bool may_start(base::ByteSpan frame) const;
-  bool has_memory_to_read(bool is_readable);
-  void memory_came(base::MemoryPass pass);
-  void share_pass();
-  base::MemoryBudget* budget() const { return limits_.memory ? &limits_.memory->budget() : nullptr; }
+  bool has_memory_to_read();
+  bool try_resume_reading();
+  bool has_memory_to_start(base::ByteSpan frame);
+  bool try_resume_starting();
+  void stop_waiting_for_memory();
+  void record_arrival();
+  void await_memory(base::Limit limit, bool (Connection::*try_resume)());
+  base::MemoryBudget* budget() const {
+    return limits_.memory ? &limits_.memory->requests().budget() : nullptr;
+  }
   void rest();
   void go_on_later();
   bool is_between_requests() const;
@@ -184,14 +189,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   aio::TimerId linger_timer_ = aio::TimerId::kNone;
 
   bool is_memory_awaited_ = false;
-  // The leave to read on until a request is whole, kept until its answer has been written.
-  struct Pass {
-    base::MemoryPass leave;
-    base::MonoTime since{};
-    std::optional<std::uint64_t> request;  // Its sequence, once it has begun.
-    bool is_to_read() const { return leave && !request; }
-  };
-  Pass pass_;
+  base::MonoTime memory_awaited_since_{};
+  bool has_waited_to_start_ = false;
+  std::shared_ptr<RequestMemory::Ticket> ticket_;
+  std::optional<base::MonoTime> receiving_since_;  // The next request has held memory since then.
 
   bool is_read_armed_ = false;
   bool is_write_armed_ = false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <new>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -39,31 +40,34 @@ void FrameBuffer::Block::grow(std::size_t bytes_max) {
   if (bytes == nullptr) throw std::bad_alloc();
   bytes_ = static_cast<std::uint8_t*>(bytes);
   size_ = bytes_max;
-  charge_.set(bytes_max);
 }
 
-void FrameBuffer::make_room(std::size_t size) {
+void FrameBuffer::make_room(std::size_t size, base::MemoryCharge charge) {
   const std::size_t pending = pending_bytes();
-  if (pending > 0 && begin_ == 0 && size > block_->size() && block_->is_of(memory_) &&
-      base::is_sole_owner(block_)) {
-    return block_->grow(size);
+  if (pending > 0 && begin_ == 0 && size > block_->size() && base::is_sole_owner(block_)) {
+    block_->grow(size);
+  } else {
+    auto block = std::make_shared<Block>(size);
+    if (pending > 0) std::memcpy(block->bytes(), block_->bytes() + begin_, pending);
+    block_ = std::move(block);
+    begin_ = 0;
+    end_ = pending;
   }
-  auto block = std::make_shared<Block>(size, memory_);
-  if (pending > 0) std::memcpy(block->bytes(), block_->bytes() + begin_, pending);
-  block_ = std::move(block);
-  begin_ = 0;
-  end_ = pending;
+  block_->charge = std::move(charge);
 }
+
+void FrameBuffer::admit(base::MemoryCharge granted) { make_room(wanted_, std::move(granted)); }
 
 std::size_t FrameBuffer::first_block_bytes() const {
-  return memory_ != nullptr && memory_->is_half_spent() ? kShortBlockBytes : std::max(kBlockBytes, expected_);
+  return memory_ != nullptr && memory_->is_short() ? kShortBlockBytes : std::max(kBlockBytes, expected_);
 }
 
 std::size_t FrameBuffer::next_block_bytes() const {
   const std::size_t usual = first_block_bytes();
   if (!block_) return usual;
   const std::size_t missing = wanted_ > pending_bytes() ? wanted_ - pending_bytes() : 0;
-  const std::size_t room = block_->size() - (may_start_over() ? 0 : end_);
+  const std::size_t room = block_->size() - end_;
+  if (missing > 0 && missing <= room) return 0;
   if (pending_bytes() == 0 && room < std::min(expected_, usual)) return usual;
   if (room < kSpaceMin || (missing > room && wanted_ > block_->size())) {
     // At most double what has arrived, or what came before, so that announcing a large frame costs the sender
@@ -72,17 +76,20 @@ std::size_t FrameBuffer::next_block_bytes() const {
         std::max(std::min(usual, kBlockBytes), std::min(wanted_, std::max(2 * pending_bytes(), expected_)));
     return std::max(grown, pending_bytes() + kSpaceMin);
   }
-  return missing > room ? block_->size() : 0;
+  return missing > room ? std::max(usual, wanted_) : 0;
 }
 
-// Nobody holds a frame of the block, on any reactor.
-bool FrameBuffer::may_start_over() const { return pending_bytes() == 0 && base::is_sole_owner(block_); }
+// Returns whether the block can be reused. No reactor may still hold one of its frames, and a connection must
+// not keep memory for its next request that others are waiting for.
+bool FrameBuffer::may_start_over() const {
+  if (pending_bytes() > 0 || !base::is_sole_owner(block_)) return false;
+  return charged_bytes() == 0 || (block_->charge.budget() == memory_ && !memory_->is_short());
+}
 
 std::span<std::uint8_t> FrameBuffer::space() {
+  if (block_ && may_start_over()) begin_ = end_ = 0;
   if (const std::size_t size = next_block_bytes(); size > 0) {
-    make_room(size);
-  } else if (may_start_over()) {
-    begin_ = end_ = 0;
+    make_room(size, base::MemoryCharge(memory_, size));
   }
   const std::size_t free = std::min(block_->size() - end_, kReadBytesMax);
   const std::size_t still_missing = wanted_ > pending_bytes() ? wanted_ - pending_bytes() : 0;

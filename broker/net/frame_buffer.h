@@ -4,9 +4,10 @@
 // log. A block is written only behind its last frame, so spans given out stay as they are; when a block is
 // full, what is left of an unfinished frame moves to a new one.
 //
-// A frame's announced size allocates nothing by itself: a block grows with the bytes that have arrived, at
-// most doubling, once past kBlockBytes and past the size of the frames before. Threads: one reactor; blocks
-// may be released on any thread.
+// A frame's announced size allocates nothing by itself. Unless the owner admits the frame, its block grows
+// with the bytes that have arrived, at most doubling.
+//
+// Threads: one reactor; blocks may be released on any thread.
 #pragma once
 
 #include <cstdint>
@@ -29,8 +30,8 @@ struct Frame {
 class FrameBuffer {
  public:
   static constexpr std::size_t kBlockBytes = 128 * 1024;
-  // The first block when half of the memory for requests is used: most requests need no more.
-  static constexpr std::size_t kShortBlockBytes = base::MemoryBudget::kTinyBytes;
+  // This is the first block while memory is short. Most requests need no more, and it is not counted.
+  static constexpr std::size_t kShortBlockBytes = 8 * 1024;
   // Others of the reactor wait for each read.
   static constexpr std::size_t kReadBytesMax = 1024 * 1024;
 
@@ -47,8 +48,18 @@ class FrameBuffer {
 
   // Room to read into, never empty and at most kReadBytesMax. Valid until the next call.
   std::span<std::uint8_t> space();
-  // What space() would allocate now; often nothing.
+  // Returns what space() would allocate for the pending bytes, which is often nothing.
   std::size_t next_block_bytes() const;
+  // Returns the size of the unfinished frame with its length field, or 0 if that is not known.
+  std::size_t unfinished_frame_bytes() const { return wanted_; }
+  // Returns whether that frame needs a larger block than the buffer may take without admission.
+  bool needs_admission() const {
+    return wanted_ > 0 && begin_ + wanted_ > block_->size() && wanted_ > first_block_bytes();
+  }
+  // Moves the unfinished frame to a block of its own size, which holds `granted` until the frame is released.
+  void admit(base::MemoryCharge granted);
+  // Returns the memory that the current block has taken from a budget.
+  std::size_t charged_bytes() const { return block_ ? block_->charge.bytes() : 0; }
   // `n` bytes were read into space().
   void received(std::size_t n) { end_ += n; }
 
@@ -65,27 +76,24 @@ class FrameBuffer {
   // Grows where it is, if it can: large blocks are moved by the kernel, not copied byte by byte.
   class Block {
    public:
-    Block(std::size_t bytes_max, base::MemoryBudget* memory) : memory_(memory), charge_(memory) {
-      grow(bytes_max);
-    }
+    explicit Block(std::size_t bytes_max) { grow(bytes_max); }
     ~Block();
     Block(const Block&) = delete;
     Block& operator=(const Block&) = delete;
 
     void grow(std::size_t bytes_max);
-    bool is_of(const base::MemoryBudget* memory) const { return memory == memory_; }
     std::uint8_t* bytes() { return bytes_; }
     std::size_t size() const { return size_; }
+
+    base::MemoryCharge charge{nullptr};
 
    private:
     std::uint8_t* bytes_ = nullptr;
     std::size_t size_ = 0;
-    const base::MemoryBudget* const memory_;
-    base::MemoryCharge charge_;
   };
 
   std::size_t first_block_bytes() const;
-  void make_room(std::size_t size);
+  void make_room(std::size_t size, base::MemoryCharge charge);
   bool may_start_over() const;
 
   static constexpr const char* kLimitName = "socket.request.max.bytes";

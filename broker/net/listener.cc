@@ -213,12 +213,11 @@ struct Listener::Impl : std::enable_shared_from_this<Listener::Impl> {
   void sweep_idle(Lane& lane) {
     if (lane.is_stopping) return;
     const base::MonoTime oldest = lane.reactor->now() - options.idle_max;
-    const bool is_memory_short = options.memory != nullptr && options.memory->waiting() > 0;
     std::vector<std::shared_ptr<Connection>> idle;
     for (const auto& [id, connection] : lane.connections) {
       if (connection->is_idle() && connection->last_active() < oldest) {
         idle.push_back(connection);
-      } else if (is_memory_short && connection->is_in_the_way()) {
+      } else if (connection->is_in_the_way()) {
         log.warn(
             "Closing connection {} from {}: the client is too slow to send its request or read its response, "
             "and other connections are waiting for request memory (queued.max.request.bytes)",

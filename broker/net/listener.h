@@ -36,7 +36,7 @@ struct ListenerOptions {
   // If it is set, nodes count against neither limit. They have a quarter of connections_max, up to 4,096.
   bool is_shared_with_nodes = false;
   base::Duration idle_max = std::chrono::minutes(10);  // connections.max.idle.ms
-  std::shared_ptr<base::MemoryBudget> memory;          // Of all requests; null: no bound.
+  std::shared_ptr<ListenerMemory> memory;              // Of all requests; null: no bound.
   std::shared_ptr<const TlsPort> tls;                  // Null: plain.
   aio::Reactor* accepting = nullptr;  // This reactor accepts. If it is null, the first one does.
   // On the reactor that accepts. Null: everybody.

@@ -1,54 +1,77 @@
-// Where the connections of one reactor wait when the memory for requests is used up.
+// Pauses and resumes the connections of one reactor that wait for memory.
 //
-// They are looked at in the order in which they came, some hundred times a second while there are any: what
-// gives memory back, on whatever thread, need not know of them.
+// A connection waits for request memory before it reads a request (request_memory.h), and for response memory
+// before it starts one. The size of a response is not known in advance, so response memory is charged
+// afterwards, to the account of the request's API. At its limit, only the APIs that hold much of it wait.
+//
+// The gate polls while any connection waits, so the threads that release memory need not know of it.
 //
 // Threads: one reactor.
 // Lifetime: shared by its connections and its own timer, all of which may be dropped last of all.
+// Bounds: It has at most one entry for each connection.
 #pragma once
 
 #include <cstddef>
-#include <deque>
 #include <functional>
+#include <list>
 #include <memory>
 #include <utility>
 
 #include "base/aio/reactor.h"
+#include "base/limit_delay.h"
 #include "base/memory_budget.h"
+#include "broker/net/request_memory.h"
 
 namespace penstock::net {
 
+// The memory that the connections of several listeners share.
+struct ListenerMemory {
+  ListenerMemory(std::size_t request_bytes, std::size_t response_bytes)
+      : requests(request_bytes), responses(response_bytes) {}
+  std::size_t waiting() const { return requests.waiting() + responses.waiting(); }
+
+  RequestMemory requests;
+  base::MemoryBudget responses;  // This also counts what handlers hold while they prepare a response.
+};
+
 class MemoryGate : public std::enable_shared_from_this<MemoryGate> {
  public:
-  // Called once, with a pass when there is room only past the bound.
-  using GoOn = std::move_only_function<void(base::MemoryPass pass)>;
+  // Returns true once the connection has resumed or is closed.
+  using TryResume = std::move_only_function<bool()>;
 
-  MemoryGate(aio::Reactor& reactor, std::shared_ptr<base::MemoryBudget> budget)
-      : reactor_(reactor), budget_(std::move(budget)) {}
+  MemoryGate(aio::Reactor& reactor, std::shared_ptr<ListenerMemory> memory)
+      : reactor_(reactor), memory_(std::move(memory)) {}
   ~MemoryGate();
   MemoryGate(const MemoryGate&) = delete;
   MemoryGate& operator=(const MemoryGate&) = delete;
 
-  base::MemoryBudget& budget() { return *budget_; }
-  // For one who holds `held` and wants `more`.
-  void wait(std::size_t held, std::size_t more, GoOn go_on);
+  RequestMemory& requests() { return memory_->requests; }
+  base::MemoryBudget& responses() { return memory_->responses; }
+
+  // Returns whether a request of this API may start. One that has not waited does not pass those that have.
+  bool has_response_memory(base::MemoryBudget::Account api, bool has_waited) const;
+  // `limit` is kRequestMemory or kResponseMemory.
+  void wait(base::Limit limit, TryResume try_resume);
 
  private:
   struct Waiter {
-    std::size_t held;
-    std::size_t more;
+    base::Limit limit;
     base::MonoTime since;
-    GoOn go_on;
+    TryResume try_resume;
   };
 
-  void look_later();
-  void look();
+  void count_waiter(base::Limit limit, std::ptrdiff_t change);
+  void poll_later();
+  void poll();
+  void resume_from(std::list<Waiter>::iterator waiter);
 
   aio::Reactor& reactor_;
-  const std::shared_ptr<base::MemoryBudget> budget_;
-  std::deque<Waiter> waiters_;
-  std::size_t unseen_ = 0;  // Of this look at all of them.
-  bool is_looking_ = false;
+  const std::shared_ptr<ListenerMemory> memory_;
+  std::list<Waiter> waiters_;
+  std::ptrdiff_t response_waiters_ = 0;
+  std::uint64_t seen_departures_ = 0;
+  bool is_polling_ = false;
+  bool is_resuming_ = false;
 };
 
 }  // namespace penstock::net

@@ -20,7 +20,8 @@ std::size_t size_of(const OutPart& part) {
 }
 }  // namespace
 
-std::size_t OutQueue::push(OutPart part) {
+std::size_t OutQueue::push(OutPart part, base::MemoryBudget::Account api) {
+  if (charge_.bytes() == 0) charge_ = base::MemoryCharge(charge_.budget(), 0, api);
   const std::size_t size = size_of(part);
   bytes_ += size + kPartCostBytes;
   memory_bytes_ += memory_of(part).size() + kPartCostBytes;

@@ -18,13 +18,12 @@ class OutQueue {
   // `memory` may be null.
   explicit OutQueue(base::MemoryBudget* memory) : charge_(memory) {}
 
-  // Returns its size.
-  std::size_t push(OutPart part);
+  // Returns its size. The queue's memory counts for the API whose response first made it worth counting.
+  std::size_t push(OutPart part, base::MemoryBudget::Account api);
   bool is_empty() const { return parts_.empty(); }
   // What waits, with what each part costs besides its bytes.
   std::size_t bytes() const { return bytes_; }
-  // The share of it that is in memory.
-  std::size_t memory_bytes() const { return memory_bytes_; }
+  std::size_t charged_bytes() const { return charge_.bytes(); }
 
   // One write of as much as the channel takes. REQUIRES: not empty. ERRORS: those of the channel.
   base::Result<IoStatus> write(Channel& channel);

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "base/clock.h"
+#include "broker/net/sender_speed.h"
 #include "broker/security/login/mechanisms.h"
 #include "kafka/client_software.h"
 
@@ -37,6 +38,8 @@ struct Session {
   bool is_classified = false;  // A request has shown whether the client is a node of the cluster.
   // While this is set, the connection counts against the limit for nodes instead of that for clients.
   std::shared_ptr<const void> node_place;
+
+  SenderSpeed speed{};
 
   std::size_t lane = 0;  // Which of its listener's reactors has it.
   // Set once a request has left state on that reactor, such as a callback on the `disconnected` token.

@@ -76,7 +76,8 @@ ReadOutcome Partition::read(const ReadRequest& request) {
                                     .end = end,
                                     .is_one_batch_required = request.is_one_batch_guaranteed,
                                     .is_memory_required = request.is_memory_required,
-                                    .is_committed = request.isolation == Isolation::kReadCommitted};
+                                    .is_committed = request.isolation == Isolation::kReadCommitted,
+                                    .skips_tail_cache = request.skips_tail_cache};
   if (is_remote) {
     outcome.remote = std::make_unique<RemoteRead>(wanted, stamp());
     return outcome;

@@ -160,6 +160,7 @@ struct ReadRequest {
   kafka::LeaderEpoch last_fetched_epoch = kafka::kNoLeaderEpoch;
   bool is_memory_required = false;  // Bytes, never a range of a file.
   bool is_follower_enough = false;  // KIP-392: a replica that only follows may answer too.
+  bool skips_tail_cache = false;    // See storage::ReadRequest.
 };
 
 // Of a log at one moment. What was read beside the reactor counts while it is the same.

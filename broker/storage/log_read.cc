@@ -16,6 +16,7 @@ using base::Errc;
 constexpr std::int64_t kMemoryBytesEnough = 64 << 10;
 
 std::optional<ReadResult> read_tail(LogState& s, const ReadRequest& request, Offset end) {
+  if (request.skips_tail_cache) return std::nullopt;
   auto hit = s.tail.read(request.from, end, request.bytes_max, request.is_one_batch_required);
   if (!hit) return std::nullopt;
   s.tail.note_reader();

@@ -88,6 +88,8 @@ struct ReadRequest {
   bool is_memory_required = false;
   // For read_committed: with the aborted transactions that overlap what is returned.
   bool is_committed = false;
+  // A range of a file holds no memory while a slow client reads the response.
+  bool skips_tail_cache = false;
 };
 
 struct AbortedTransaction {

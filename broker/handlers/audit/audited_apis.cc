@@ -346,7 +346,7 @@ AuditExchange find_audit(kafka::ApiKey key) {
 // The request is a copy, because the handler releases the receive buffer.
 aio::Task<Reply> handle_audited(const Handler& handler, RequestContext& context, base::Bytes request,
                                 AuditExchange audit) {
-  const base::MemoryCharge charge(context.services.memory, request.size());
+  const base::MemoryCharge charge = charge_memory(context, request.size());
   Reply reply = co_await handler.handle(context, request);
   const AuditEntries entries = audit(request, reply.bytes, context.api_version);
   co_await entries.write(context, kafka::api_name(handler.key));

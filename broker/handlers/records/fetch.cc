@@ -43,6 +43,7 @@ base::CounterArray fetch_errors("penstock_fetch_errors_total", "Partition-level 
 constexpr std::int32_t kWaitMsMax = 300'000;
 // Nor longer than this with many partitions, while memory is short.
 constexpr std::int32_t kShortWaitMs = 100;
+constexpr std::size_t kFullWaitCostBytesMax = 256 << 10;
 // From here on consumers may read from a follower, and say where they are.
 constexpr std::int16_t kFirstVersionWithRack = 11;
 // About what a partition takes while its fetch waits.
@@ -187,7 +188,7 @@ class Fetch {
                                        sweep_interval());
     session_.is_follower = context_.is_of_follower;  // Saying so is not enough to push out others' sessions.
     const std::size_t cost = session_.partition_count * kFetchedPartitionCostBytes;
-    const base::MemoryCharge charge(sessions.memory(), cost);
+    const base::MemoryCharge charge = charge_memory(context_, cost);
     if (quota_bytes() == 0 && session_.kind != FetchKind::kRefused) {
       // As in Kafka: no news, and no new session.
       co_return FetchAnswer{.session_id = session_.kind == FetchKind::kIncremental ? session_.session_id : 0};
@@ -240,10 +241,7 @@ class Fetch {
   // Followers are few, and producers wait for them.
   std::int32_t wait_ms(std::size_t cost) const {
     if (prompts_refresh_) return 0;
-    const base::MemoryBudget* memory = context_.services.fetch_sessions->memory();
-    const bool is_short = memory != nullptr && memory->is_half_spent();
-    if (!is_short || terms_.is_follower() || cost <= base::MemoryBudget::kSmallBytes)
-      return terms_.max_wait_ms;
+    if (!is_memory_short_ || terms_.is_follower() || cost <= kFullWaitCostBytesMax) return terms_.max_wait_ms;
     return std::min(terms_.max_wait_ms, kShortWaitMs);
   }
 
@@ -337,6 +335,7 @@ class Fetch {
       }
     } else {
       item.request.is_follower_enough = context_.api_version >= kFirstVersionWithRack;
+      item.request.skips_tail_cache = is_memory_short_;
       item.rack = rack_;
     }
     return item;
@@ -417,6 +416,7 @@ class Fetch {
   FetchRequest request_;
   const FetchTerms terms_;
   const std::string rack_;
+  const bool is_memory_short_ = is_memory_short(context_);
   bool prompts_refresh_ = false;
   base::Uuid prompted_topic_;
   FetchContext session_;

@@ -366,9 +366,8 @@ std::int32_t FetchSessionCache::new_id() {
   }
 }
 
-FetchSessions::FetchSessions(std::vector<aio::Reactor*> reactors, std::size_t slots_max, std::uint64_t seed,
-                             base::MemoryBudget* memory)
-    : slots_({.sessions_max = slots_max, .partitions_max = kPartitionsMax}), memory_(memory) {
+FetchSessions::FetchSessions(std::vector<aio::Reactor*> reactors, std::size_t slots_max, std::uint64_t seed)
+    : slots_({.sessions_max = slots_max, .partitions_max = kPartitionsMax}) {
   for (std::size_t i = 0; i < reactors.size(); ++i)
     parts_.push_back({reactors[i], FetchSessionCache(slots_, i, reactors.size(), seed + i)});
 }

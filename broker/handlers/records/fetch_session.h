@@ -22,7 +22,6 @@
 #include "base/aio/reactor.h"
 #include "base/aio/task.h"
 #include "base/clock.h"
-#include "base/memory_budget.h"
 #include "base/random.h"
 #include "broker/handlers/records/session_slots.h"
 #include "broker/replication/idle_partitions.h"
@@ -155,12 +154,8 @@ class FetchSessions {
   // They take 64 to 100 MiB. Consumers and followers each have this many.
   static constexpr std::size_t kPartitionsMax = std::size_t{1} << 18;
 
-  // The reactors that serve connections. `slots_max` and kPartitionsMax are for all of them together. What
-  // fetches hold is counted in `memory`; it may be null.
-  FetchSessions(std::vector<aio::Reactor*> reactors, std::size_t slots_max, std::uint64_t seed,
-                base::MemoryBudget* memory = nullptr);
-
-  base::MemoryBudget* memory() const { return memory_; }
+  // The reactors that serve connections. `slots_max` and kPartitionsMax are for all of them together.
+  FetchSessions(std::vector<aio::Reactor*> reactors, std::size_t slots_max, std::uint64_t seed);
 
   // A lane is the index of one of the reactors. REQUIRES: a session ID is positive.
   std::size_t lane_of_session(std::int32_t id) const { return static_cast<std::size_t>(id) % parts_.size(); }
@@ -187,7 +182,6 @@ class FetchSessions {
   BrokerSessionSlots slots_;
   std::atomic<base::MonoTime> may_reclaim_at_ = base::MonoTime::min();
   std::vector<Part> parts_;
-  base::MemoryBudget* const memory_;
 };
 
 }  // namespace penstock::handlers

@@ -100,7 +100,7 @@ class Produce {
       response_ = {};
       refuse_all(ErrorCode::kInvalidProducerIdMapping);
     } else {
-      const base::MemoryCharge charge(context_.services.memory, rows_.size() * kProducedPartitionCostBytes);
+      const base::MemoryCharge charge = charge_memory(context_, rows_.size() * kProducedPartitionCostBytes);
       if (!refused_.empty()) context_.services.replicas->note_refused(context_.reactor, refused_);
       context_.partition_lane = replication::common_owner(*context_.services.replicas, batch_.items);
       co_await ReplicaWaits::wait(context_.services.replica_waits, context_.reactor, *image_, batch_.items,

@@ -28,6 +28,8 @@ constexpr std::int32_t kShareWaitMsMax = 300'000;
 constexpr std::size_t kSharePartitionCostBytes = 400;
 // Records that are not in the tail cache are copied into memory, which must not stall a reactor.
 constexpr std::int64_t kShareResponseBytesMax = 16 << 20;
+// This applies while response memory is short.
+constexpr std::int64_t kShortShareResponseBytesMax = 256 << 10;
 constexpr std::int8_t kRecordLimitMode = 1;
 
 share::Status check_share_fetch_limits(const ShareFetchRequest& request) {
@@ -109,9 +111,7 @@ class ShareFetch {
     std::int64_t bytes_max =
         std::min<std::int64_t>({kShareResponseBytesMax, request_.max_bytes, context_.fetch_bytes_max,
                                 context_.services.replicas->config().fetch_bytes_max()});
-    const base::MemoryBudget* memory = context_.services.memory;
-    if (memory != nullptr && memory->is_half_spent())
-      bytes_max = std::min<std::int64_t>(bytes_max, base::MemoryBudget::kSmallBytes);
+    if (is_memory_short(context_)) bytes_max = std::min(bytes_max, kShortShareResponseBytesMax);
     return {.budget = {.limits = {.records_max = request_.max_records,
                                   .batch_size = request_.batch_size,
                                   .is_record_limit = request_.share_acquire_mode == kRecordLimitMode},
@@ -122,7 +122,7 @@ class ShareFetch {
 
   aio::Task<> fetch(const share::SessionView& session) {
     const std::vector<replication::PartitionKey>& partitions = *session.partitions;
-    const base::MemoryCharge charge(context_.services.memory, partitions.size() * kSharePartitionCostBytes);
+    const base::MemoryCharge charge = charge_memory(context_, partitions.size() * kSharePartitionCostBytes);
     share::FetchPlan plan = plan_without_partitions();
     for (std::size_t i = 0; i < partitions.size(); ++i) {
       const replication::PartitionKey& key = partitions[(session.turn + i) % partitions.size()];

@@ -104,8 +104,8 @@ struct ServerConfig final : base::ConfigSection {
       -1,
       {},
       Update::kReadOnly,
-      "The total memory for requests, counted from their first byte until the response. At the limit, the "
-      "broker pauses reading from connections. -1 means a quarter of the process's memory limit."};
+      "The memory for receiving requests. Responses get half as much in addition. At the limit, the "
+      "broker pauses reading large requests. -1 means a quarter of the process's memory limit."};
   Key<std::int32_t> connections_max{
       this,
       "max.connections",

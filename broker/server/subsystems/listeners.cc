@@ -47,7 +47,7 @@ base::Result<> ListenerSubsystem::open() {
                           .authorizer = shared.authorizer,
                           .has_acls = shared.has_acls,
                           .mutations = shared.mutations,
-                          .memory = requests_.memory(true).get(),
+                          .memory = &requests_.memory(true)->responses,
                           .config = shared.config,
                           .group_protocols = shared.group_protocols,
                           .handler_config = shared.handler_config,

@@ -54,8 +54,8 @@ base::Result<> ReplicationSubsystem::open() {
   replicas_->disk_reads().share(node().server.blocking_thread_count());
   replicas_->set_room_check([this](std::size_t count) { return storage_.reserve().has_room(count); });
   fetch_sessions_ = std::make_unique<handlers::FetchSessions>(
-      lanes, static_cast<std::size_t>(config_.fetch_session_slots_max()), node().environment->random().next(),
-      node().services.memory);
+      lanes, static_cast<std::size_t>(config_.fetch_session_slots_max()),
+      node().environment->random().next());
   replica_waits_ = std::make_unique<handlers::ReplicaWaits>(node().id(), lanes);
   node().services.replicas = replicas_.get();
   node().services.fetch_sessions = fetch_sessions_.get();

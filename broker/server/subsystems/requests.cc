@@ -10,12 +10,21 @@ namespace {
 
 const base::Family request_memory(base::Family::kGauge, "penstock_request_memory_bytes", "",
                                   "Memory in use by requests and their responses.");
-const base::Family request_memory_max(base::Family::kGauge, "penstock_request_memory_max_bytes", "",
-                                      "Limit on request memory (queued.max.request.bytes). At the limit, the "
-                                      "broker pauses reading from connections.");
+const base::Family request_memory_max(
+    base::Family::kGauge, "penstock_request_memory_max_bytes", "",
+    "Sum of the limits on the memory for requests (queued.max.request.bytes) and responses, on the broker "
+    "and controller listeners.");
 const base::Family request_memory_waiting(
     base::Family::kGauge, "penstock_request_memory_waiting", "",
     "Number of connections that are paused because request memory is exhausted.");
+
+// With this much, the reserve holds a request of the clients' default maximum size.
+constexpr std::size_t kListenerBytesMin = 64 << 20;
+
+std::shared_ptr<net::ListenerMemory> listener_memory(std::size_t request_bytes) {
+  return std::make_shared<net::ListenerMemory>(std::max(request_bytes, kListenerBytesMin),
+                                               std::max(request_bytes / 2, kListenerBytesMin));
+}
 
 }  // namespace
 
@@ -33,16 +42,14 @@ base::Result<> RequestSubsystem::open() {
   const std::size_t bytes = server.queued_bytes_max() > 0
                                 ? static_cast<std::size_t>(server.queued_bytes_max())
                                 : default_memory_bytes_;
-  // The largest request must leave memory for small ones.
-  const std::size_t bytes_min = 2 * static_cast<std::size_t>(server.request_bytes_max());
-  controller_memory_ = std::make_shared<base::MemoryBudget>(std::max(bytes / 4, bytes_min));
-  memory_ = std::make_shared<base::MemoryBudget>(std::max(bytes - bytes / 4, bytes_min));
+  memory_ = listener_memory(bytes);
+  controller_memory_ = listener_memory(bytes / 4);
   const double burst_seconds =
       static_cast<double>(config_.mutation_windows()) * config_.mutation_window_seconds();
   mutations_ =
       std::make_unique<handlers::MutationQuotas>(burst_seconds, node().metadata_config.num_partitions());
   node().services.handler_config = &config_;
-  node().services.memory = memory_.get();
+  node().services.memory = &memory_->responses;
   node().services.mutations = mutations_.get();
   node().services.request_log = &log_;
   return {};
@@ -51,8 +58,14 @@ base::Result<> RequestSubsystem::open() {
 void RequestSubsystem::add_routes(AdminRoutes& routes) { add_log_routes(routes.api, node().control(), log_); }
 
 void RequestSubsystem::write_metrics(base::Exposition& out) const {
-  out.add(request_memory, static_cast<double>(memory_->used() + controller_memory_->used()));
-  out.add(request_memory_max, static_cast<double>(memory_->bytes_max() + controller_memory_->bytes_max()));
+  std::size_t used = 0;
+  std::size_t bytes_max = 0;
+  for (const net::ListenerMemory* memory : {memory_.get(), controller_memory_.get()}) {
+    used += memory->requests.used() + memory->responses.used();
+    bytes_max += memory->requests.bytes_max() + memory->responses.bytes_max();
+  }
+  out.add(request_memory, static_cast<double>(used));
+  out.add(request_memory_max, static_cast<double>(bytes_max));
   out.add(request_memory_waiting, static_cast<double>(memory_->waiting() + controller_memory_->waiting()));
 }
 

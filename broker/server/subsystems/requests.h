@@ -3,10 +3,10 @@
 
 #include <memory>
 
-#include "base/memory_budget.h"
 #include "broker/handlers/config.h"
 #include "broker/handlers/request_log.h"
 #include "broker/handlers/topics/mutation_quota.h"
+#include "broker/net/memory_gate.h"
 #include "broker/server/subsystems/subsystem.h"
 
 namespace penstock::server {
@@ -22,16 +22,16 @@ class RequestSubsystem final : public Subsystem {
   void add_routes(AdminRoutes& routes) override;
   void write_metrics(base::Exposition& out) const override;
 
-  // Controller listeners have a quarter of the memory, so that votes and heartbeats wait for no client.
-  const std::shared_ptr<base::MemoryBudget>& memory(bool of_controllers) const {
+  // Controller listeners have their own memory, so that votes and heartbeats wait for no client.
+  const std::shared_ptr<net::ListenerMemory>& memory(bool of_controllers) const {
     return of_controllers ? controller_memory_ : memory_;
   }
 
  private:
   handlers::HandlerConfig config_;
   std::size_t default_memory_bytes_ = std::size_t{256} << 20;
-  std::shared_ptr<base::MemoryBudget> memory_;
-  std::shared_ptr<base::MemoryBudget> controller_memory_;
+  std::shared_ptr<net::ListenerMemory> memory_;
+  std::shared_ptr<net::ListenerMemory> controller_memory_;
   std::unique_ptr<handlers::MutationQuotas> mutations_;
   handlers::RequestLog log_;
 };

@@ -74,7 +74,7 @@ class TlsChannel final : public Channel {
   Result<IoStatus> try_send_file(int descriptor, std::int64_t position, std::size_t length) override {
     if (state_ == State::kPlain) return inner_->try_send_file(descriptor, position, length);
     if (taken_ == 0 && length > 0) {
-      const ssize_t count = ::pread(descriptor, scratch().data(), std::min(length, kChunkBytes), position);
+      const ssize_t count = ::pread(descriptor, scratch().data(), std::min(length, write_bytes_), position);
       if (count < 0) return fail(base::Error::from_errno(errno, "read a file to send to " + peer_host()));
       if (count == 0)
         return fail(Errc::kIo,
@@ -129,6 +129,7 @@ class TlsChannel final : public Channel {
     inner_->attach(reactor);
   }
 
+  bool is_busy() const override { return state_ == State::kBeside; }
   const std::string& peer_host() const override { return inner_->peer_host(); }
   std::string peer_name() const override { return state_ == State::kOpen ? engine_->peer_name() : ""; }
 
@@ -257,12 +258,12 @@ class TlsChannel final : public Channel {
   }
 
   // The first bytes of the parts in one piece: small parts share a record, and large ones are not copied.
-  static base::ByteSpan gather(std::span<const iovec> parts) {
+  base::ByteSpan gather(std::span<const iovec> parts) const {
     std::size_t size = 0;
     for (const iovec& part : parts) {
       const auto* bytes = static_cast<const std::uint8_t*>(part.iov_base);
-      const std::size_t count = std::min(part.iov_len, kChunkBytes - size);
-      if (count == kChunkBytes) return {bytes, count};
+      const std::size_t count = std::min(part.iov_len, write_bytes_ - size);
+      if (count == write_bytes_) return {bytes, count};
       std::copy_n(bytes, count, scratch().data() + size);
       size += count;
     }
@@ -290,6 +291,12 @@ class TlsChannel final : public Channel {
 
   Result<IoStatus> send_taken() {
     TRY_ASSIGN(IoStatus status, send());
+    // What the socket does not take stays in memory, so a slow peer gets smaller chunks.
+    if (status.would_block) {
+      write_bytes_ = std::max(write_bytes_ / kRecordBytes / 2, std::size_t{1}) * kRecordBytes;
+    } else if (taken_ == write_bytes_) {
+      write_bytes_ = std::min(write_bytes_ + kRecordBytes, kChunkBytes);
+    }
     if (!status.would_block && !status.is_closed) status.bytes = std::exchange(taken_, 0);
     return status;
   }
@@ -308,8 +315,9 @@ class TlsChannel final : public Channel {
   std::function<void()> ready_;  // Who waits for the step beside.
   base::Bytes unread_;           // Came, and the reader had no room for it.
   bool has_read_ = false;
-  std::size_t taken_ = 0;  // Of the writer's bytes, now in the engine's out().
-  std::size_t sent_ = 0;   // Of that out().
+  std::size_t write_bytes_ = kRecordBytes;  // The next write encrypts at most this much.
+  std::size_t taken_ = 0;                   // Of the writer's bytes, now in the engine's out().
+  std::size_t sent_ = 0;                    // Of that out().
 };
 
 }  // namespace

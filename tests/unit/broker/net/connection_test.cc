@@ -155,6 +155,21 @@ TEST_F(Stranger, HasLittleTimeFromItsFirstByte) {
   EXPECT_EQ(closed, 1);
 }
 
+TEST_F(Stranger, TheDeadlineDoesNotCountTheTimeInTheBrokersQueues) {
+  wire.is_busy = true;
+  send({});
+  scheduler.run_for(10 * Connection::kLoginMax);
+  EXPECT_FALSE(connection->is_idle()) << "A full listener must not evict it.";
+  wire.is_busy = false;
+  send({"A"});
+  scheduler.run_for(10 * Connection::kLoginMax);
+  sink.answer("A");
+  scheduler.run_for(Connection::kLoginMax / 2);
+  EXPECT_EQ(closed, 0);
+  scheduler.run_for(Connection::kLoginMax);
+  EXPECT_EQ(closed, 1);
+}
+
 TEST_F(Stranger, SendsNothingLarge) {
   send({"A long request"});
   EXPECT_EQ(closed, 1);

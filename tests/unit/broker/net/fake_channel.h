@@ -16,6 +16,7 @@ struct FarEnd {
   std::size_t write_room = SIZE_MAX;  // How much the client still takes.
   bool is_closed = false;
   bool has_end_of_stream = false;
+  bool is_busy = false;
   bool is_movable = false;
   aio::Reactor* reactor = nullptr;  // The channel was last attached to it.
   std::size_t writes = 0;
@@ -60,6 +61,7 @@ class FakeChannel final : public Channel {
     return wire_.is_movable;
   }
   void attach(aio::Reactor& reactor) override { wire_.reactor = &reactor; }
+  bool is_busy() const override { return wire_.is_busy; }
   const std::string& peer_host() const override { return host_; }
 
  private:

@@ -117,6 +117,17 @@ TEST_F(ListenerTest, ConnectionsThatDoNothingKeepNobodyOut) {
   EXPECT_FALSE(honest->is_closed) << "it has asked for something not long ago";
 }
 
+TEST_F(ListenerTest, AConnectionStormDisturbsNoActiveClientAndLeavesNothingBehind) {
+  for (const std::size_t factor : {2U, 10U}) {
+    std::vector<std::shared_ptr<Peer>> peers;
+    for (std::size_t i = 0; i < factor * kConnectionsMax; ++i) peers.push_back(connect(true));
+    for (std::size_t i = 0; i < peers.size(); ++i) EXPECT_EQ(peers[i]->is_closed, i >= kConnectionsMax) << i;
+    EXPECT_EQ(listener_->connection_count(), kConnectionsMax);
+    scheduler_.run_for(base::seconds(11));
+  }
+  EXPECT_FALSE(connect(true)->is_closed);
+}
+
 TEST_F(ListenerTest, NodesAreLetInWhenClientsHaveTakenAllPlaces) {
   for (std::size_t i = 0; i < kConnectionsMax; ++i) EXPECT_FALSE(connect(true)->is_closed);
   EXPECT_TRUE(connect(true)->is_closed);

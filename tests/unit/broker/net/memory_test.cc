@@ -1,8 +1,8 @@
-// What all connections together may hold.
+// Request and response memory under overload, in simulated time on two reactors.
 #include <algorithm>
-#include <cstring>
+#include <deque>
+#include <list>
 #include <memory>
-#include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -10,223 +10,297 @@
 #include "base/aio/completion.h"
 #include "base/aio/sim_scheduler.h"
 #include "broker/net/connection.h"
+#include "tests/unit/broker/net/paced_client.h"
 
 namespace penstock::net::memory_test {
 namespace {
 
-constexpr std::size_t kBudget = 64 << 20;
-constexpr std::int32_t kLarge = 40 << 20;
+using base::seconds;
+using kafka::ApiKey;
 
-// A client that sends the length of a frame and then so many bytes of it.
-class SendingChannel final : public Channel {
- public:
-  base::Result<IoStatus> try_read(std::span<std::uint8_t> into) override {
-    if (length.empty() && left == 0) return IoStatus{.would_block = true};
-    const std::size_t head = std::min(into.size(), length.size());
-    std::memcpy(into.data(), length.data(), head);
-    length.erase(0, head);
-    const std::size_t body = std::min(into.size() - head, left);
-    std::memset(into.data() + head, 'x', body);
-    left -= body;
-    return IoStatus{.bytes = head + body};
-  }
-  base::Result<IoStatus> try_write(std::span<const iovec> parts, bool) override {
-    if (!takes_answers) return IoStatus{.would_block = true};
-    std::size_t done = 0;
-    for (const iovec& part : parts) done += part.iov_len;
-    return IoStatus{.bytes = done};
-  }
-  base::Result<IoStatus> try_send_file(int, std::int64_t, std::size_t) override { return IoStatus{}; }
-  void wait_readable(std::function<void()> ready) override { on_readable = std::move(ready); }
-  void wait_writable(std::function<void()> ready) override { on_writable = std::move(ready); }
-  void close() override { on_readable = on_writable = nullptr; }
-  const std::string& peer_host() const override { return host; }
+constexpr std::size_t kMiB = 1 << 20;
+constexpr std::size_t kBudget = 64 * kMiB;
+constexpr base::milliseconds kTick{100};
+constexpr base::Duration kRequestTimeout = seconds(30);
+constexpr Workload kSlowBatches{.request_bytes = 950'000, .bytes_per_second = 250'000};
+constexpr Workload kSlowHugeRecords{.request_bytes = 20'000'000, .bytes_per_second = 2'000'000};
+constexpr Workload kFastBatches{.request_bytes = 950'000};
 
-  bool has_more() const { return !length.empty() || left > 0; }
-
-  std::string length;
-  std::size_t left = 0;
-  bool takes_answers = true;
-  std::function<void()> on_readable;
-  std::function<void()> on_writable;
-  const std::string host = "client";
-};
-
-class CountingSink final : public RequestSink {
+class Responder final : public RequestSink {
  public:
   bool is_pipelined(base::ByteSpan) const override { return false; }
+  bool is_of_node(base::ByteSpan frame) const override { return frame[3] == 1; }
   aio::Task<Response> handle(Session&, aio::Reactor&, aio::CancelToken, Frame frame) override {
-    sizes.push_back(frame.bytes.size());
-    if (sizes.size() < members) co_await all_are_there.wait();
-    if (sizes.size() == members) all_are_there.set(true);
+    static const base::Bytes content(10 * kMiB);
+    if (is_disk_hung) co_await hung.emplace_back().wait();
     Response response;
-    response.parts.emplace_back().bytes.resize(answer_bytes);
+    response.parts.emplace_back().borrowed =
+        base::ByteSpan(content).first(base::load_be<std::uint32_t>(frame.bytes.data() + 4));
     co_return response;
   }
-  std::vector<std::size_t> sizes;
-  std::size_t answer_bytes = 10;
-  std::size_t members = 0;  // The first request is answered when there are so many: 2 at most.
-  aio::Completion<bool> all_are_there;
+  bool is_disk_hung = false;
+  std::deque<aio::Completion<bool>> hung;
 };
 
-class MemoryTest : public ::testing::Test {
- protected:
+// Clients with the same workload. After a timeout or a disconnect, each retries on a new connection.
+struct Clients {
   struct Client {
-    SendingChannel* channel;
+    PacedChannel* channel = nullptr;
     std::shared_ptr<Connection> connection;
+    base::MonoTime first_sent_at{};
+    base::MonoTime sent_at{};
+    std::size_t completed = 0;
   };
+  std::size_t completed_min() const { return std::ranges::min(each, {}, &Client::completed).completed; }
+
+  Workload workload;
+  std::vector<Client> each;
+  std::size_t completed = 0;
+  std::size_t retries = 0;
+  base::Duration longest_wait{};
+};
+
+class MemoryTest : public ::testing::TestWithParam<std::size_t> {
+ protected:
+  explicit MemoryTest(std::size_t request_bytes = kBudget)
+      : memory_(std::make_shared<ListenerMemory>(request_bytes, kBudget)) {}
   ~MemoryTest() override {
-    for (Client& client : clients_) client.connection->close();
-    clients_.clear();
-    EXPECT_EQ(budget_->used(), 0U) << "all has been given back";
+    for (const auto& client : open_) client.connection->close();
+    open_.clear();
+    groups_.clear();
+    scheduler_.run_for(seconds(1));
+    EXPECT_EQ(memory_->requests.used() + memory_->responses.used(), 0U);
+    EXPECT_EQ(memory_->waiting(), 0U);
   }
 
-  SendingChannel& connect() {
-    auto channel = std::make_unique<SendingChannel>();
-    SendingChannel& client = *channel;
-    ConnectionLimits limits;
-    limits.memory = gate_;
-    const std::uint64_t id = clients_.size();
-    auto connection = std::make_shared<Connection>(Session{id, "client", "PLAINTEXT"}, std::move(channel),
-                                                   reactor_, sink_, limits, [](std::uint64_t) {});
-    connection->start();
-    clients_.push_back({&client, std::move(connection)});
-    return client;
-  }
-  // Has the first `bytes` of a frame of `size` ready, or all.
-  static void begin(SendingChannel& client, std::int32_t size, std::size_t bytes) {
-    base::ByteWriter writer;
-    writer.write_int32(size);
-    client.length = base::as_text(writer.span());
-    client.left = std::min<std::size_t>(bytes, static_cast<std::size_t>(size));
-  }
-  void send(SendingChannel& client, std::int32_t size, std::size_t bytes = SIZE_MAX) {
-    begin(client, size, bytes);
-    run();
-  }
-  void run() {
-    for (int i = 0; i < 100; ++i) {
-      for (Client& client : clients_) {
-        if (!client.channel->has_more()) continue;
-        if (auto ready = std::exchange(client.channel->on_readable, nullptr)) ready();
-      }
-      scheduler_.run_for(base::milliseconds(10));
-      most_ = std::max(most_, budget_->used());
+  Clients& start(std::size_t count, const Workload& workload) {
+    Clients& clients = groups_.emplace_back(workload, std::vector<Clients::Client>(count));
+    for (auto& client : clients.each) {
+      connect(client, workload);
+      client.first_sent_at = now();
     }
+    return clients;
+  }
+  static void stop(Clients& clients) {
+    for (const auto& client : std::exchange(clients.each, {})) client.connection->close();
+  }
+  void run(base::Duration time) {
+    for (const base::MonoTime end = now() + time; now() < end;) {
+      for (const auto& client : open_) client.channel->advance(kTick);
+      scheduler_.run_for(kTick);
+      request_peak_ = std::max(request_peak_, memory_->requests.used());
+      response_peak_ = std::max(response_peak_, memory_->responses.used());
+      for (Clients& clients : groups_)
+        for (auto& client : clients.each) step(clients, client);
+      std::erase_if(open_, [](const auto& client) { return client.channel->is_closed(); });
+    }
+  }
+  std::size_t count_in_the_way() const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(open_, [](const auto& client) { return client.connection->is_in_the_way(); }));
+  }
+
+  // Runs the parameter times as many slow producers as fit, beside healthy ones.
+  void check_overload(const Workload& workload) {
+    const Clients& small = start(1, {});
+    const Clients& large = start(1, kFastBatches);
+    run(seconds(1));
+    const std::size_t capacity = memory_->requests.budget().bytes_max() / workload.request_bytes;
+    const auto delay_before = base::counted_delay(base::Limit::kRequestMemory);
+    Clients& slow = start(GetParam() * capacity, workload);
+    run(seconds(65));
+    const Clients& late = start(1, {.request_bytes = 20'000});
+    slow.completed = 0;
+    run(seconds(60));
+    EXPECT_GE(slow.completed * workload.request_bytes, capacity * workload.bytes_per_second * 60 * 8 / 10);
+    if (GetParam() == 2) EXPECT_EQ(slow.retries, 0U);
+    for (const Clients* healthy : {&small, &large, &late}) EXPECT_LT(healthy->longest_wait, seconds(1));
+    EXPECT_LE(request_peak_, kBudget);
+    EXPECT_LE(open_.size(), 3 * slow.each.size()) << "Abandoned connections must not pile up.";
+    EXPECT_GT(base::counted_delay(base::Limit::kRequestMemory), delay_before + seconds(120));
+    stop(slow);
+    run(RequestMemory::kWaitMax);
+    EXPECT_EQ(memory_->waiting(), 0U);
   }
 
   aio::SimScheduler scheduler_{1};
-  aio::SimReactor reactor_{scheduler_};
-  std::shared_ptr<base::MemoryBudget> budget_ = std::make_shared<base::MemoryBudget>(kBudget);
-  std::shared_ptr<MemoryGate> gate_ = std::make_shared<MemoryGate>(reactor_, budget_);
-  CountingSink sink_;
-  std::vector<Client> clients_;
-  std::size_t most_ = 0;
+  std::array<aio::SimReactor, 2> reactors_{aio::SimReactor(scheduler_), aio::SimReactor(scheduler_)};
+  std::shared_ptr<ListenerMemory> memory_;
+  Responder sink_;
+  std::size_t request_peak_ = 0;
+  std::size_t response_peak_ = 0;
+
+ private:
+  base::MonoTime now() const { return reactors_[0].now(); }
+
+  void connect(Clients::Client& client, const Workload& workload) {
+    auto channel = std::make_unique<PacedChannel>(workload);
+    client.channel = channel.get();
+    const std::size_t lane = ++last_id_ % 2;
+    client.connection = std::make_shared<Connection>(Session{last_id_, "client", "PLAINTEXT"},
+                                                     std::move(channel), reactors_[lane], sink_,
+                                                     ConnectionLimits{.memory = gates_[lane]}, nullptr);
+    client.connection->start();
+    client.channel->begin_request();
+    client.sent_at = now();
+    open_.push_back(client);
+  }
+
+  void step(Clients& clients, Clients::Client& client) {
+    clients.longest_wait = std::max(clients.longest_wait, now() - client.first_sent_at);
+    if (client.channel->has_response()) {
+      ++client.completed;
+      ++clients.completed;
+      client.first_sent_at = client.sent_at = now();
+      client.channel->begin_request();
+    } else if (client.channel->is_closed() || now() - client.sent_at > kRequestTimeout) {
+      ++clients.retries;
+      client.channel->leave();
+      connect(client, clients.workload);
+    }
+  }
+
+  std::array<std::shared_ptr<MemoryGate>, 2> gates_{std::make_shared<MemoryGate>(reactors_[0], memory_),
+                                                    std::make_shared<MemoryGate>(reactors_[1], memory_)};
+  std::list<Clients> groups_;
+  std::vector<Clients::Client> open_;
+  std::uint64_t last_id_ = 0;
 };
 
-TEST_F(MemoryTest, UnfinishedLargeRequestsAreBoundedTogetherAndLeaveRoomForSmallOnes) {
-  for (int i = 0; i < 20; ++i) send(connect(), kLarge, kLarge - 1);
-  // One of them may go past the bound, and its block is copied as it grows.
-  EXPECT_LE(most_, kBudget / 2 + 2 * kLarge);
-  EXPECT_GT(budget_->waiting(), 0U);
-  EXPECT_TRUE(sink_.sizes.empty());
-  for (int i = 0; i < 50; ++i) send(connect(), 1000);
-  EXPECT_EQ(sink_.sizes, std::vector<std::size_t>(50, 1000));
+using MemoryOverload = MemoryTest;
+INSTANTIATE_TEST_SUITE_P(TimesCapacity, MemoryOverload, ::testing::Values(2, 10),
+                         ::testing::PrintToStringParamName());
+
+TEST_P(MemoryOverload, SlowProducersOfBatchesKeepTheirThroughputAndDelayNoOthers) {
+  check_overload(kSlowBatches);
 }
 
-TEST_F(MemoryTest, EachLargeRequestComesToItsEndInTurn) {
-  for (int i = 0; i < 10; ++i) send(connect(), kLarge);
-  run();
-  EXPECT_EQ(sink_.sizes, std::vector<std::size_t>(10, kLarge));
-  EXPECT_LE(most_, kBudget / 2 + 2 * kLarge);
-  EXPECT_EQ(budget_->waiting(), 0U);
+TEST_P(MemoryOverload, SlowProducersOfHugeRecordsKeepTheirThroughputAndDelayNoOthers) {
+  check_overload(kSlowHugeRecords);
 }
 
-TEST_F(MemoryTest, WhoKeepsOthersWaitingAndDoesNothingIsKnown) {
-  for (int i = 0; i < 20; ++i) send(connect(), kLarge, kLarge - 1);
-  const auto in_the_way = [this] {
-    return std::ranges::count_if(clients_, [](const Client& at) { return at.connection->is_in_the_way(); });
-  };
-  scheduler_.run_for(Connection::kStalledMax);
-  EXPECT_GE(in_the_way(), 1) << "the one that was let past the bound";
-  EXPECT_LT(in_the_way(), 20) << "who waits for us is not to blame";
+TEST_P(MemoryOverload, FastProducersTakeTurns) {
+  const Clients& producers = start(GetParam() * 3, {.request_bytes = 20'000'000});
+  const Clients& small = start(1, {});
+  run(seconds(20));
+  EXPECT_GE(producers.completed_min(), producers.completed / producers.each.size() / 2);
+  EXPECT_GT(producers.completed_min(), 0U);
+  EXPECT_EQ(small.longest_wait, kTick);
+  EXPECT_LE(request_peak_, kBudget);
 }
 
-TEST_F(MemoryTest, WhatHasBegunComesToItsEndAlsoWhenBeginningsTakeAllOfIt) {
-  constexpr std::size_t kMany = kBudget / FrameBuffer::kBlockBytes + 50;
-  constexpr std::int32_t kSize = 1 << 20;
-  for (std::size_t i = 0; i < kMany; ++i) connect();
-  for (Client& client : clients_) begin(*client.channel, kSize, FrameBuffer::kBlockBytes);
-  run();
-  EXPECT_GT(budget_->waiting(), 0U);
-  EXPECT_TRUE(sink_.sizes.empty());
-  for (Client& client : clients_) client.channel->left += kSize - FrameBuffer::kBlockBytes;
-  run();
-  EXPECT_EQ(sink_.sizes, std::vector<std::size_t>(kMany, kSize));
+TEST_P(MemoryOverload, SlowConsumersTakeTurnsAndDelayNoProducerOrFollower) {
+  const Clients& producer = start(1, kFastBatches);
+  const Clients& follower = start(1, {.api = ApiKey::kFetch, .response_bytes = kMiB, .is_node = true});
+  const Clients& metadata = start(1, {.api = ApiKey::kMetadata, .response_bytes = 100'000});
+  Clients& slow =
+      start(GetParam() * 64, {.api = ApiKey::kFetch, .response_bytes = kMiB, .bytes_per_second = kMiB});
+  run(seconds(40));
+  EXPECT_GE(slow.completed, 64U * 40 * 8 / 10);
+  EXPECT_GE(slow.completed_min(), slow.completed / slow.each.size() / 2);
+  for (const Clients* healthy : {&producer, &follower, &metadata})
+    EXPECT_LE(healthy->longest_wait, 2 * kTick);
+  EXPECT_LE(response_peak_, kBudget + 3 * kMiB);
+  stop(slow);
+  run(kTick);
+  EXPECT_EQ(memory_->waiting(), 0U);
 }
 
-TEST_F(MemoryTest, ThousandsWhoBeginARequestAndStopLeaveRoomForSmallOnes) {
-  for (std::size_t i = 0; i < 3 * kBudget / FrameBuffer::kBlockBytes; ++i) connect();
-  for (Client& client : clients_) begin(*client.channel, 1 << 20, FrameBuffer::kBlockBytes + 1000);
-  run();
-  EXPECT_GT(budget_->waiting(), 0U);
-  const std::size_t waiting = budget_->waiting();
-  for (int i = 0; i < 50; ++i) {
-    begin(connect(), 1000, 1000);
-    if (auto ready = std::exchange(clients_.back().channel->on_readable, nullptr)) ready();
-  }
-  EXPECT_EQ(sink_.sizes, std::vector<std::size_t>(50, 1000)) << "at once";
-  EXPECT_EQ(budget_->waiting(), waiting);
+TEST_P(MemoryOverload, RequestsThatStallAreBoundedAndDelayNoOthers) {
+  const Clients& large = start(1, kFastBatches);
+  run(seconds(1));
+  const Clients& stalled = start(GetParam() * 64, {.request_bytes = kMiB, .stalls_after_bytes = 200'000});
+  run(seconds(1));
+  const Clients& small = start(50, {});
+  EXPECT_EQ(count_in_the_way(), 0U);
+  run(Connection::kStalledMax);
+  EXPECT_GT(memory_->waiting(), 0U);
+  EXPECT_EQ(count_in_the_way(), stalled.each.size() - memory_->waiting()) << "Waiting is not stalling.";
+  EXPECT_EQ(small.longest_wait, kTick);
+  EXPECT_LE(large.longest_wait, 2 * kTick);
+  EXPECT_LE(request_peak_, kBudget);
 }
 
-TEST_F(MemoryTest, AllWhoHoldMemoryAndSendNoMoreAreKnownAtOnce) {
-  constexpr std::size_t kMany = kBudget / FrameBuffer::kBlockBytes;
-  for (std::size_t i = 0; i < kMany; ++i) connect();
-  for (Client& client : clients_) begin(*client.channel, 1 << 20, FrameBuffer::kBlockBytes - 4);
-  run();
-  EXPECT_GT(budget_->waiting(), 0U);
-  scheduler_.run_for(Connection::kStalledMax);
-  std::erase_if(clients_, [](const Client& client) {
-    const bool is_closed = client.connection->is_in_the_way();
-    if (is_closed) client.connection->close();
-    return is_closed;
-  });
-  run();
-  EXPECT_EQ(budget_->waiting(), 0U);
+TEST_P(MemoryOverload, ProducersResumeAfterTheDiskHasHung) {
+  const Clients& producers = start(GetParam() * 64, kFastBatches);
+  sink_.is_disk_hung = true;
+  run(seconds(20));
+  sink_.is_disk_hung = false;
+  for (const auto& request : sink_.hung) request.set(true);
+  run(seconds(2));
+  EXPECT_GT(producers.completed_min(), 0U);
+  EXPECT_EQ(producers.retries, 0U);
+  EXPECT_LE(request_peak_, kBudget);
 }
 
-TEST_F(MemoryTest, WhoWaitsForAnotherRequestDoesNotKeepItFromBeingRead) {
-  budget_->take(kBudget);
-  sink_.members = 2;
-  begin(connect(), 1000, 1000);
-  begin(connect(), 1000, 1000);
-  run();
-  EXPECT_EQ(sink_.sizes.size(), 1U) << "one at a time may go past the bound";
-  run();
-  EXPECT_EQ(sink_.sizes.size(), 2U);
-  budget_->give(kBudget);
+struct MemoryOfOneGibibyte : MemoryTest {
+  MemoryOfOneGibibyte() : MemoryTest(256 * kMiB) {}
+};
+
+TEST_F(MemoryOfOneGibibyte, TwelveSlowProducersOfHugeRecordsNeverWait) {
+  const Clients& slow = start(12, kSlowHugeRecords);
+  run(seconds(51));
+  EXPECT_EQ(slow.completed, 60U);
 }
 
-TEST_F(MemoryTest, AnswersThatNobodyTakesCountToo) {
-  sink_.answer_bytes = 10 << 20;
-  for (int i = 0; i < 20; ++i) {
-    SendingChannel& client = connect();
-    client.takes_answers = false;
-    send(client, 100);
-  }
-  EXPECT_TRUE(budget_->is_spent());
-  EXPECT_LE(most_, kBudget + 2 * sink_.answer_bytes);
-  EXPECT_LT(sink_.sizes.size(), 10U) << "the rest is read later";
-  for (Client& client : clients_) {
-    client.channel->takes_answers = true;
-    if (auto ready = std::exchange(client.channel->on_writable, nullptr)) ready();
-  }
-  run();
-  for (Client& client : clients_) {
-    client.channel->takes_answers = true;
-    if (auto ready = std::exchange(client.channel->on_writable, nullptr)) ready();
-  }
-  EXPECT_EQ(sink_.sizes.size(), 20U);
+TEST_F(MemoryTest, ARequestAsLargeAsTheMemoryIsNotStarvedBySmallerOnes) {
+  const Clients& batches = start(128, kSlowBatches);
+  run(seconds(5));
+  const Clients& huge = start(1, {.request_bytes = kBudget});
+  run(seconds(40));
+  EXPECT_GT(huge.completed, 0U);
+  EXPECT_GT(batches.completed_min(), 0U);
+  EXPECT_LE(request_peak_, kBudget + kBudget / 16);
+}
+
+TEST_F(MemoryTest, ARequestThatCannotFitBesideAStalledOneLetsOthersPass) {
+  start(1, {.request_bytes = 20 * kMiB, .stalls_after_bytes = kMiB});
+  run(seconds(1));
+  start(1, {.request_bytes = 50 * kMiB});
+  run(seconds(1));
+  const Clients& other = start(1, {.request_bytes = 10 * kMiB});
+  run(RequestMemory::kOverdueAfter + seconds(1));
+  EXPECT_GT(other.completed, 0U);
+}
+
+TEST_F(MemoryTest, APausedConsumerIsNotClosedForTheSakeOfProducers) {
+  start(1, {.api = ApiKey::kFetch, .response_bytes = kMiB, .reads_responses = false});
+  start(6, kSlowHugeRecords);
+  run(Connection::kStalledMax + seconds(5));
+  EXPECT_GT(memory_->waiting(), 0U);
+  EXPECT_EQ(count_in_the_way(), 0U);
+}
+
+TEST_F(MemoryTest, RetriesThatWaitForResponseMemoryDoNotPileUp) {
+  const base::MemoryCharge held(&memory_->responses, kBudget, std::to_underlying(ApiKey::kFetch));
+  const Clients& consumer = start(1, {.api = ApiKey::kFetch});
+  run(seconds(200));
+  EXPECT_EQ(consumer.retries, 6U);
+  EXPECT_EQ(memory_->waiting(), 2U);
+}
+
+TEST_F(MemoryTest, FastProducersDoNotStarveASlowOne) {
+  Clients& slow = start(1, kSlowHugeRecords);
+  run(seconds(1));
+  start(30, {.request_bytes = 20'000'000});
+  run(seconds(45));
+  EXPECT_GE(slow.completed, 2U);
+  EXPECT_EQ(slow.retries, 0U);
+}
+
+TEST_F(MemoryTest, ResponsesThatAreNeverReadAreBoundedAndTheirClientsAreKnown) {
+  start(20, {.api = ApiKey::kMetadata, .response_bytes = 10 * kMiB, .reads_responses = false});
+  run(Connection::kStalledMax + seconds(1));
+  EXPECT_LE(response_peak_, kBudget + 10 * kMiB);
+  EXPECT_EQ(count_in_the_way(), 7U);
+  EXPECT_EQ(memory_->waiting(), 13U);
+}
+
+TEST_F(MemoryTest, MembersThatWaitForARebalanceDoNotKeepTheOthersFromJoining) {
+  const base::MemoryCharge joined(&memory_->responses, kBudget, std::to_underlying(ApiKey::kJoinGroup));
+  const Clients& members = start(2, {.api = ApiKey::kJoinGroup});
+  run(kTick);
+  EXPECT_EQ(members.completed, 2U);
 }
 
 }  // namespace

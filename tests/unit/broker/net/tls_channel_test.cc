@@ -122,11 +122,32 @@ TEST_F(TlsChannelTest, APlainClientGoesWhenThePortTakesNoneAnyMore) {
   EXPECT_TRUE(has_failed);
 }
 
+TEST_F(TlsChannelTest, ASlowReaderHoldsLittleMemoryAndAFastOneGetsLargeWrites) {
+  read_on();
+  to_say = "hello";
+  for (int i = 0; i < 5; ++i) turn(SIZE_MAX);
+  ASSERT_EQ(read, "hello");
+  std::string response(1 << 20, 'x');
+  const iovec part{response.data(), response.size()};
+  const auto settled_write_bytes = [&](std::size_t room) {
+    std::size_t bytes = 0;
+    for (int i = 0; i < 60; ++i) {
+      wire.write_room = room;
+      if (const IoStatus status = channel->try_write({&part, 1}, false).value(); !status.would_block)
+        bytes = status.bytes;
+    }
+    return bytes;
+  };
+  EXPECT_EQ(settled_write_bytes(SIZE_MAX), 128U << 10);
+  EXPECT_LE(settled_write_bytes(8000), 32U << 10);
+}
+
 TEST_F(TlsChannelTest, ItMayGoWhileItsHandshakeIsBeside) {
   turn(SIZE_MAX);
   EXPECT_TRUE(wire.to_server.contains("named.test"));
   read_on();
   std::exchange(wire.on_readable, nullptr)();
+  EXPECT_TRUE(channel->is_busy());
   channel.reset();
   scheduler.run_for(base::seconds(1));
   EXPECT_EQ(wire.to_client, "");

@@ -107,6 +107,16 @@ TEST(TailCacheTest, LogsWithoutReadersLeaveMemoryForTheOthers) {
   EXPECT_TRUE(read.locate(Offset(0)));
 }
 
+TEST_F(LogTest, AReadCanSkipTheTailCache) {
+  auto log = open(options());
+  append(*log, batch({.records = 10}));
+  const kafka::RecordsRef cached = log->read({}).value().records;
+  ASSERT_EQ(log->read({}).value().records.bytes.data(), cached.bytes.data());
+  const kafka::RecordsRef from_file = log->read({.skips_tail_cache = true}).value().records;
+  EXPECT_EQ(from_file.size(), cached.size());
+  EXPECT_NE(from_file.bytes.data(), cached.bytes.data());
+}
+
 TEST_F(LogTest, TheTailIsKeptInMemoryOnlyForReaders) {
   LogOptions o = options();
   o.tail_cache_bytes_max = 64 << 10;

@@ -136,8 +136,7 @@ TEST_F(DataPathTest, WhoWaitsForFollowersKeepsNoReceiveBuffer) {
 
 TEST_F(DataPathTest, NobodyWithManyPartitionsAsksWithoutEndWhileMemoryIsShort) {
   base::MemoryBudget memory(64 << 20);
-  FetchSessions sessions({&connection_}, 100, 1, &memory);
-  services_.fetch_sessions = &sessions;
+  services_.memory = &memory;
   const base::MemoryCharge others(&memory, memory.bytes_max() / 2);
   FetchRequest request = fetch_of(12, 0);
   request.max_wait_ms = 500;
@@ -146,7 +145,7 @@ TEST_F(DataPathTest, NobodyWithManyPartitionsAsksWithoutEndWhileMemoryIsShort) {
   request.replica_id = 2;
   EXPECT_EQ(time_of(request, 12), base::milliseconds(400))
       << "a follower's wait ends at a multiple of 500 ms";
-  services_.fetch_sessions = &sessions_;
+  services_.memory = nullptr;
 }
 
 TEST_F(DataPathTest, ProducerIdsComeFromBlocksAndNeverTwice) {

@@ -15,6 +15,7 @@ OUTAGES = "silent-leader cut-off-leader short-cut"
 PAGE_SCRIPTS = {
     "bulk-work": "tests/bench/bulk_work.py --directory RESULTS",
     "many-brokers": "tests/bench/many_brokers.py --directory DIRECTORY",
+    "overload": "tests/bench/overload.py --directory DIRECTORY",
     "failover": "tests/faults/failover.py --episodes 10",
     "failover-kafka": "tests/faults/failover.py --kafka --episodes 3",
     "gray-failures": "tests/faults/gray_failover.py --victims controller",
@@ -32,7 +33,7 @@ PAGE_SCRIPTS = {
     "encoding": "tests/bench/decoding.py --encode --records 20000",
     "planner": "bench-planner skewed",
 }
-ROOT_SCRIPTS = ("bulk-work", "outages", "outages-kafka", "distance")
+ROOT_SCRIPTS = ("bulk-work", "overload", "outages", "outages-kafka", "distance")
 SCRIPTS = PAGE_SCRIPTS | {
     "compaction": "tests/bench/cleaner.py --pairs 5",
     "compaction-latency": "tests/bench/cleaner.py --latency --pairs 5 --only zstd --megabytes 800",

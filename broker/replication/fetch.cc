@@ -445,7 +445,7 @@ class Gather {
       const auto size = static_cast<std::int64_t>(outcome.read.records.size());
       // Each reactor kept to the limit by itself; together they must too.
       if (bytes_ > 0 && bytes_ + size > plan_.bytes_max) {
-        if (outcome.charged != nullptr) outcome.charged->spend(outcome.traffic, -size, home_.now());
+        if (outcome.charged != nullptr) outcome.charged->refund(outcome.traffic, size, home_.now());
         outcome.read.records = {};
         outcome.read.aborted.clear();
       }

@@ -152,7 +152,6 @@ bool FetcherState::is_ready(const Partition& partition, Followed& followed, base
   followed.flush_awaited_since.reset();
   if (!is_throttled(partition, followed, now)) return true;
   const base::MonoTime unthrottled_at = throttled_until(now);
-  requests_throttled_ |= unthrottled_at <= now;
   if (unthrottled_at > now) wait_max = std::min(wait_max, unthrottled_at - now);
   return unthrottled_at <= now;
 }
@@ -178,6 +177,12 @@ bool FetcherState::examine(const PartitionKey& key, base::MonoTime now, base::Du
   wanted.last_fetched_epoch = position.last_epoch.value();
   wanted.log_start_offset = position.log_start_offset.value();
   wanted.partition_max_bytes = options_.partition_bytes_max;
+  if (is_throttled(*partition, followed, now)) {
+    wanted.partition_max_bytes = set_.quotas()->follower.limit_response(wanted.partition_max_bytes);
+    requests_throttled_ = true;
+  } else if (!followed.has_caught_up) {
+    requests_unthrottled_ = true;
+  }
   session_.set(key, followed.topic, wanted);
   // A throttle or a refetch can change what the next request must say without any response.
   return followed.has_caught_up && !followed.refetch;
@@ -187,7 +192,7 @@ std::optional<FetchRequest> FetcherState::make_request(kafka::BrokerEpoch epoch,
                                                        std::int64_t wall_ms) {
   if (now < not_before_) return std::nullopt;
   base::Duration wait_max = base::milliseconds(options_.wait_max_ms);
-  requests_throttled_ = false;
+  requests_throttled_ = requests_unthrottled_ = false;
   if (now >= sweep_at_ || session_.is_next_request_full()) {
     sweep_at_ = now + kFetcherSweepInterval;
     for (const auto& [key, followed] : followed_) {
@@ -203,7 +208,8 @@ std::optional<FetchRequest> FetcherState::make_request(kafka::BrokerEpoch epoch,
       std::max(static_cast<std::int32_t>(std::chrono::ceil<base::milliseconds>(wait_max).count()), 1);
   request.min_bytes = options_.bytes_min;
   request.max_bytes = options_.response_bytes_max;
-  if (requests_throttled_) request.max_bytes = set_.quotas()->follower.limit_response(request.max_bytes);
+  if (requests_throttled_ && !requests_unthrottled_)
+    request.max_bytes = set_.quotas()->follower.limit_response(request.max_bytes);
   session_.fill(request);
   return request;
 }

@@ -172,8 +172,9 @@ class FetcherState {
   base::MonoTime sweep_at_{};
   FollowerSession session_;
   QuotaTurn throttle_turn_;
-  bool requests_throttled_ = false;  // The request that is being built includes a throttled partition.
-  GapGuard::Time requested_;         // When the last fetch request was created.
+  bool requests_throttled_ = false;    // The request that is being built includes a throttled partition.
+  bool requests_unthrottled_ = false;  // The request has a lagging partition that is not throttled.
+  GapGuard::Time requested_;           // When the last fetch request was created.
   // The leader itself did not answer.
   base::MonoTime not_before_{};
   std::uint32_t failures_ = 0;

@@ -39,6 +39,10 @@ class ReplicationQuota {
       paid_until_.store(std::numeric_limits<std::int64_t>::min(), std::memory_order_relaxed);
   }
   void spend(std::int64_t bytes, base::MonoTime now) { settle(0, bytes, now); }
+  // Near the bound, the bytes may already have been forgiven, and a refund would erase the debt of others.
+  void refund(std::int64_t bytes, base::MonoTime now) {
+    if (ready_at() < now + debt_max_ / 2) settle(bytes, 0, now);
+  }
   // Replaces bytes that were spent in advance with those that were really transferred.
   void settle(std::int64_t spent_bytes, std::int64_t real_bytes, base::MonoTime now);
   bool is_spent(base::MonoTime now) const { return ready_at() > now; }

@@ -24,10 +24,14 @@ class ReplicationThrottle {
     total_.set_rate(bytes_per_second);
     guaranteed_.set_rate(bytes_per_second);
   }
-  // Negative bytes refund what was spent, but not sent.
   void spend(Traffic traffic, std::int64_t bytes, base::MonoTime now) {
     total_.spend(bytes, now);
     if (traffic == Traffic::kCatchUp) guaranteed_.spend(bytes * kGuaranteedShareDivisor, now);
+  }
+  // Returns bytes that were spent, but not sent.
+  void refund(Traffic traffic, std::int64_t bytes, base::MonoTime now) {
+    total_.refund(bytes, now);
+    if (traffic == Traffic::kCatchUp) guaranteed_.refund(bytes * kGuaranteedShareDivisor, now);
   }
   // Returns when a replica that is catching up may continue.
   base::MonoTime ready_at() const { return std::min(total_.ready_at(), guaranteed_.ready_at()); }

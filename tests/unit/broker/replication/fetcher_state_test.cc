@@ -511,6 +511,22 @@ TEST_F(FetcherStateTest, OutOfRangeAsksWhereTheLeadersLogIs) {
   EXPECT_EQ(request_->topics[0].partitions[0].log_start_offset, 40);
 }
 
+TEST_F(FetcherStateTest, AThrottledPartitionDoesNotShrinkTheResponseForOthers) {
+  ReplicationQuotas quotas;
+  quotas.follower.set_rate(1000);
+  set_.set_quotas(&quotas);
+  PartitionConfig config;
+  config.follower_throttled.is_all = true;
+  partition(1).set_config(config);
+  follow(0, 4);
+  leave_isr(1);
+  EXPECT_EQ(ask().size(), 2U);
+  EXPECT_GT(request_->max_bytes, 1000);
+  for (const auto& wanted : request_->topics.front().partitions)
+    EXPECT_EQ(wanted.partition_max_bytes == 250, wanted.partition == 1);
+  set_.set_quotas(nullptr);
+}
+
 TEST_F(FetcherStateTest, OnlyAReplicaOutsideTheIsrWaitsForTheThrottle) {
   ReplicationQuotas quotas;
   quotas.follower.set_rate(1000);

@@ -41,6 +41,15 @@ TEST(ReplicationThrottle, CopiesKeepATenthOfTheRateUnderAnyLoad) {
     for (const double share : shares_beside(percent)) EXPECT_NEAR(share, 0.05, 0.01);
 }
 
+TEST(ReplicationThrottle, ARefundKeepsTheDebtOfWhatWasSent) {
+  ReplicationThrottle throttle;
+  throttle.set_rate(kRate);
+  const base::MonoTime now{base::seconds(100)};
+  for (int i = 0; i < 2; ++i) throttle.spend(ReplicationThrottle::Traffic::kCatchUp, kRate, now);
+  throttle.refund(ReplicationThrottle::Traffic::kCatchUp, kRate, now);
+  EXPECT_EQ(throttle.ready_at(), now + base::seconds(1) - ReplicationQuota::kCreditMax);
+}
+
 TEST(ReplicationThrottle, DebtIsBounded) {
   ReplicationThrottle throttle;
   throttle.set_rate(1);

@@ -33,7 +33,7 @@ constexpr std::size_t kUnreadBytesMax = 64 * 1024;
 constexpr std::size_t kWriteBytesMax = 128 * 1024;
 constexpr std::size_t kConnectionsMax = 64;
 constexpr auto kAcceptBackOff = base::milliseconds(100);
-// A connection is dropped for a new one only if it has stalled for this long, or if this many owe a request.
+// A connection is dropped for a new one only if it has stalled for this long, or if this many are idle.
 constexpr auto kStalledAfter = base::milliseconds(500);
 constexpr std::ptrdiff_t kIdleConnectionsMin = 32;
 constexpr auto kFullRetry = base::milliseconds(10);
@@ -246,8 +246,7 @@ void HttpServer::Impl::accept_next() {
                         });
 }
 
-// Sockets that ask nothing must not keep a probe out: the newest comes in for the one that has kept us
-// waiting longest. Only requests that are being served keep their places.
+// Idle or stalled connections must not keep a probe out, so the oldest of them is closed for a new one.
 bool HttpServer::Impl::make_room() {
   if (connections < kConnectionsMax) return true;
   const bool has_many_idle =

@@ -52,7 +52,7 @@ Truncation::Plan plan_for(LogState& s, Offset offset, DeletionReason reason) {
           .has_producer_state = s.options.has_producer_state,
           // Unclean recovery relies on the last leader having no diverged records. Raft flushes its own log.
           .is_synced = reason == DeletionReason::kDivergence && !s.options.is_quorum_log,
-          .producers = s.producers.empty_copy(),
+          .producers = s.producers.begin_rebuild(),
           .high_watermark = std::min(s.high_watermark, offset)};
 }
 

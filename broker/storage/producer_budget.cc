@@ -9,8 +9,17 @@ std::size_t ProducerBudget::kept_per_log() const {
   constexpr std::size_t kKeptMin = 16;
   constexpr std::size_t kKeptMax = 1'000;
   if (!is_exceeded()) return kKeptMax;
-  const std::size_t share = static_cast<std::size_t>(limit()) / std::max<std::size_t>(log_count_, 1);
-  return std::clamp(share / 2, kKeptMin, kKeptMax);
+  return std::clamp(static_cast<std::size_t>(share_per_log() / 2), kKeptMin, kKeptMax);
+}
+
+std::int64_t ProducerBudget::share_per_log() const {
+  return limit() / static_cast<std::int64_t>(std::max<std::size_t>(log_count_, 1));
+}
+
+std::int64_t ProducerBudget::undelayed_per_log() const {
+  constexpr std::int64_t kSmallLogMax = 1'000;
+  // A flood over thousands of logs leaves each of them small, so their allowance ends at twice the limit.
+  return count() / 2 < limit() ? std::max(share_per_log(), kSmallLogMax) : share_per_log();
 }
 
 ProducerBudget::Charge::Charge(std::shared_ptr<ProducerBudget> budget) : budget_(std::move(budget)) {}
@@ -32,7 +41,7 @@ void ProducerBudget::Charge::set(std::size_t count) {
 }
 
 std::int64_t ProducerBudget::Charge::pace_new_producer_ms(std::int64_t now_ms) {
-  if (!budget_ || count_ == 0 || !budget_->is_exceeded()) return 0;
+  if (!budget_ || !budget_->is_exceeded() || count_ <= budget_->undelayed_per_log()) return 0;
   // The logs share the broker's rate by their counts, so none of them waits for another's backlog.
   const double share = static_cast<double>(count_) / static_cast<double>(budget_->count());
   const double rate_per_ms = share * static_cast<double>(budget_->limit()) / kLiveMs;

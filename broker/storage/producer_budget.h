@@ -1,8 +1,8 @@
 // Counts the producer IDs of all logs of a broker against one limit. An ID counts once for each log.
 //
 // Above the limit, logs evict idle producers. A live producer is never evicted, because its retry would then
-// be appended twice. Instead, new producers are slowed to the limit's worth per kLiveMs, which keeps the
-// count at about twice the limit at most.
+// be appended twice. Instead, new producers are slowed to the limit's worth per kLiveMs. The limit is
+// soft: the delay follows the append and ends after kDelayMaxMs, so enough concurrent producers outrun it.
 //
 // Threads: any. A Charge is used by one thread at a time.
 #pragma once
@@ -61,6 +61,10 @@ class ProducerBudget {
   std::size_t kept_per_log() const;
 
  private:
+  std::int64_t share_per_log() const;
+  // Returns how many producers a log may hold before its new ones are delayed.
+  std::int64_t undelayed_per_log() const;
+
   std::atomic<std::int64_t> limit_;
   std::atomic<std::int64_t> count_ = 0;
   std::atomic<std::size_t> log_count_ = 1;

@@ -39,6 +39,11 @@ std::optional<EndMarker> end_marker(const kafka::RecordBatchView& batch) {
   return marker;
 }
 
+// A timestamp far in the future is no evidence of a recent write.
+bool is_far_future(std::int64_t time_ms, std::int64_t now_ms) {
+  return base::saturating_sub(time_ms, now_ms) > ProducerBudget::kLiveMs;
+}
+
 bool is_next_sequence(std::int32_t last, std::int32_t next) {
   return std::int64_t{next} == std::int64_t{last} + 1 || (next == 0 && last == INT32_MAX);
 }
@@ -116,6 +121,29 @@ ProducerState ProducerState::empty_copy() const {
   ProducerState state(expiration_ms_, charge_.budget(), now_ms_);
   state.has_only_open_transactions_ = has_only_open_transactions_;
   return state;
+}
+
+ProducerState ProducerState::begin_rebuild() {
+  ProducerState state = empty_copy();
+  state.previous_active_ms_.reserve(size());
+  for (const auto& [id, entry] : producers_) {
+    if (!is_far_future(entry.active_ms, now_ms_)) state.previous_active_ms_.emplace(id, entry.active_ms);
+  }
+  charge_.set(0);
+  return state;
+}
+
+void ProducerState::finish_rebuild() {
+  for (auto& [id, entry] : producers_) entry.active_ms = last_active_ms(id, entry);
+  previous_active_ms_.clear();
+  previous_active_ms_.rehash(0);
+}
+
+std::int64_t ProducerState::last_active_ms(kafka::ProducerId producer_id, const ProducerEntry& entry) const {
+  const auto previous = previous_active_ms_.find(producer_id);
+  if (previous == previous_active_ms_.end()) return entry.active_ms;
+  if (is_far_future(entry.active_ms, now_ms_)) return previous->second;
+  return std::max(entry.active_ms, previous->second);
 }
 
 ProducerVerdict ProducerState::validate(const kafka::RecordBatchView& batch, const LeaderAppend& how) const {
@@ -347,9 +375,9 @@ void ProducerState::evict() {
   };
   std::vector<Candidate> idle;
   for (const auto& [id, entry] : producers_) {
-    const std::int64_t idle_ms = base::saturating_sub(now_ms_, entry.active_ms);
-    // A timestamp far in the future is no evidence of a recent write.
-    const bool is_idle = idle_ms >= idle_min_ms || (is_exceeded && idle_ms < -ProducerBudget::kLiveMs);
+    const std::int64_t active_ms = last_active_ms(id, entry);
+    const std::int64_t idle_ms = base::saturating_sub(now_ms_, active_ms);
+    const bool is_idle = idle_ms >= idle_min_ms || (is_exceeded && is_far_future(active_ms, now_ms_));
     if (!is_idle || entry.transaction_first_offset >= Offset{0}) continue;
     idle.push_back({.last_offset = entry.has_batches() ? entry.last_batch().last_offset : kafka::kNoOffset,
                     .id = id,

@@ -78,6 +78,11 @@ class ProducerState {
   static ProducerState of_open_transactions();
   // Returns a state with the same limits and time, but no producers.
   ProducerState empty_copy() const;
+  // Returns an empty copy to rebuild in place of this state, and releases this state's part of the budget.
+  // The copy knows when each producer last wrote, so old record timestamps do not make a live one look idle.
+  ProducerState begin_rebuild();
+  // Call this on the copy once it is rebuilt.
+  void finish_rebuild();
 
   // Whether a leader may append this batch. REQUIRES: the batch has a producer id.
   ProducerVerdict validate(const kafka::RecordBatchView& batch, const LeaderAppend& how) const;
@@ -134,6 +139,7 @@ class ProducerState {
 
   // Adding a producer may evict others.
   ProducerEntry& find_or_add(kafka::ProducerId producer_id);
+  std::int64_t last_active_ms(kafka::ProducerId producer_id, const ProducerEntry& entry) const;
   void evict();
   void note_removals();
   std::optional<AbortedEntry> apply_marker(const kafka::RecordBatchView& batch, std::int64_t active_ms);
@@ -153,6 +159,8 @@ class ProducerState {
   std::map<Offset, Transaction> open_;          // By first offset.
   std::map<Offset, Transaction> unreplicated_;  // Ended, marker not yet below the high watermark.
   TransactionGuards guards_;
+  // During a rebuild, this holds `active_ms` of the producers in the state that is being replaced.
+  std::unordered_map<kafka::ProducerId, std::int64_t> previous_active_ms_;
 };
 
 }  // namespace penstock::storage

@@ -141,6 +141,50 @@ TEST_P(ProducerBudgetTest, AScanKeepsOnlyOpenTransactions) {
   }
 }
 
+TEST_P(ProducerBudgetTest, ATruncationKeepsLiveProducersWhateverTheirTimestamps) {
+  const std::int64_t count = GetParam() * kLimit;
+  for (std::int64_t id = 0; id < count; ++id) {
+    // The first half is rebuilt from a snapshot, and the second from batches.
+    if (id == count / 2) ASSERT_TRUE(log->roll(now_ms) && log->run_jobs());
+    send({.timestamp = now_ms + ((id % 2 == 0 ? 2 : -2) * kLiveMs), .value_bytes = 1, .producer_id = id});
+  }
+  send({.timestamp = now_ms});
+  ASSERT_TRUE(log->truncate_to(Offset{count}, DeletionReason::kDivergence));
+  log->fit_producer_budget(now_ms);
+  EXPECT_EQ(budget->count(), count);
+  EXPECT_TRUE(send({.producer_id = 0}).is_duplicate);
+  log->fit_producer_budget(now_ms + kLiveMs);
+  EXPECT_LT(budget->count(), count) << "they still become idle";
+}
+
+TEST_P(ProducerBudgetTest, ATruncationWithinTheLimitEvictsNoProducer) {
+  budget->set_limit(GetParam() * kLimit);
+  churn();
+  send({});
+  ASSERT_TRUE(log->truncate_to(log->log_end_offset() - 1, DeletionReason::kDivergence));
+  EXPECT_EQ(budget->count(), GetParam() * kLimit);
+}
+
+TEST_P(ProducerBudgetTest, AQuietLogIsNotDelayedByAnotherLogsFlood) {
+  const auto delay_after_300_producers_ms = [this] {
+    ProducerBudget::Charge quiet(budget);
+    std::int64_t delay_ms = 0;
+    for (std::size_t count = 1; count <= 300; ++count) {
+      quiet.set(count);
+      delay_ms = quiet.pace_new_producer_ms(now_ms);
+    }
+    return delay_ms;
+  };
+  ProducerBudget::Charge flooded(budget);
+  flooded.set(static_cast<std::size_t>(GetParam() * kLimit));
+  budget->set_log_count(2);
+  EXPECT_EQ(delay_after_300_producers_ms(), 0) << "the log is within its share";
+  budget->set_log_count(100);
+  EXPECT_GT(delay_after_300_producers_ms(), 0) << "above twice the limit, only the share is exempt";
+  flooded.set(kLimitWithSlack);
+  EXPECT_EQ(delay_after_300_producers_ms(), 0) << "the log is small";
+}
+
 INSTANTIATE_TEST_SUITE_P(TimesCapacity, ProducerBudgetTest, ::testing::Values(2, 10));
 
 }  // namespace

@@ -155,10 +155,12 @@ aio::Task<typename Request::Response> ControllerRouter::route(Request request, c
     const bool is_forwarded = options_.leader() != options_.self && options_.leader() != kafka::kNoNode;
     if (is_forwarded && slots != nullptr && !slot) {
       const bool had_left = requester.has_left;  // Such a client did not intend to wait for the response.
+      const base::MonoTime queued_at = options_.reactor->now();
       slot = co_await slots->acquire(*options_.reactor, requester.host, deadline, stopping_.token());
       if (!slot || (requester.has_left && !had_left)) break;
-      // The wait must not leave the controller too little time.
-      deadline = std::max(deadline, options_.reactor->now() + kPatienceMin);
+      // Time in the queue does not count, because a timeout from here on closes the shared connection.
+      const base::MonoTime now = options_.reactor->now();
+      deadline = std::max(deadline + (now - queued_at), now + kPatienceMin);
     }
     if (options_.leader() == options_.self) {
       slot.reset();

@@ -37,8 +37,8 @@ class Doorkeeper final : public net::RequestSink {
   net::Response shake_hands(net::Session& session, aio::Reactor& reactor, base::ByteSpan frame);
   aio::Task<net::Response> authenticate(net::Session& session, aio::Reactor& reactor,
                                         aio::CancelToken disconnected, base::ByteSpan frame);
-  // Returns nothing if the password check got no turn. Clients retry after a closed connection, but not
-  // after an authentication error.
+  // Returns nothing if the password check was not admitted. Clients retry after a closed connection, but
+  // not after an authentication error.
   aio::Task<std::optional<security::SaslStep>> step(net::Session& session, aio::Reactor& reactor,
                                                     aio::CancelToken disconnected, base::ByteSpan message);
   security::SaslStep apply_step(net::Session& session, aio::Reactor& reactor, security::SaslStep done);

@@ -130,12 +130,13 @@ class ForwardingOverload : public ControllerRouterElectionTest, public ::testing
     };
   }
   aio::Task<> create(std::string host, aio::CancelToken disconnected = {}) {
-    kafka::CreateTopicsRequest request{.topics = {{.name = "orders"}}, .timeout_ms = 1000};
+    kafka::CreateTopicsRequest request{.topics = {{.name = "orders"}}, .timeout_ms = request_timeout_ms};
     const auto response = co_await router.ask(reactor, std::move(request), host, std::move(disconnected));
     if (response.topics.at(0).error_code == 0) ++created[host];
   }
 
   testing::SlowWorker worker{reactor, kCommitTime};
+  std::int32_t request_timeout_ms = 1000;
   std::map<std::string, int> created;
 };
 
@@ -160,6 +161,16 @@ TEST_P(ForwardingOverload, DropsTheQueuedRequestsOfAClientThatHasLeft) {
   disconnected.cancel();
   scheduler.run_for(base::seconds(2));
   EXPECT_EQ(worker.job_count(), 4);
+}
+
+TEST_P(ForwardingOverload, ARequestThatIsAdmittedLateKeepsItsTimeout) {
+  worker = testing::SlowWorker(reactor, base::milliseconds(400));
+  request_timeout_ms = 1900;
+  for (int i = 0; i < 4 * GetParam(); ++i) aio::start_detached(create("storm"));
+  scheduler.run_for(base::seconds(10));
+  EXPECT_EQ(created["storm"], 8) << "four are admitted at once, and four more within the timeout";
+  EXPECT_EQ(worker.job_count(), 8);
+  EXPECT_EQ(controller(1).connections, 1);
 }
 
 INSTANTIATE_TEST_SUITE_P(TimesCapacity, ForwardingOverload, ::testing::Values(2, 10));

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/config_text.h"
 #include "kafka/config_error.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/describe_configs_request.h"
@@ -92,8 +93,12 @@ aio::Task<> Look::read_topic_configs() {
       auto& resource = request.resources.emplace_back();
       resource.resource_type = kTopicResource;
       resource.resource_name = next->first;
-      resource.configuration_keys = {"min.insync.replicas", "segment.bytes", kafka::kTopicConfigError,
-                                     kafka::kForceAcksAllConfig};
+      resource.configuration_keys = {"min.insync.replicas",
+                                     "segment.bytes",
+                                     kafka::kTopicConfigError,
+                                     kafka::kForceAcksAllConfig,
+                                     "leader.replication.throttled.replicas",
+                                     "follower.replication.throttled.replicas"};
     }
     const auto answer = co_await ask(guide_, std::move(request), what);
     if (!answer) co_return;
@@ -106,6 +111,10 @@ aio::Task<> Look::read_topic_configs() {
           topic->second.config_error = value;
         } else if (config.name == kafka::kForceAcksAllConfig) {
           topic->second.is_acks_all_forced = value == "true";
+        } else if (config.name == "leader.replication.throttled.replicas") {
+          topic->second.leader_throttled_replicas = base::split_config_list(value);
+        } else if (config.name == "follower.replication.throttled.replicas") {
+          topic->second.follower_throttled_replicas = base::split_config_list(value);
         } else if (config.name == "segment.bytes") {
           std::from_chars(value.data(), value.data() + value.size(), topic->second.segment_bytes);
         } else {

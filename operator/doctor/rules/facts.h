@@ -135,6 +135,9 @@ struct TopicFacts {
   std::string config_error{};              // Why the broker cannot read the config. Empty if it can.
   std::int64_t segment_bytes = -1;
   bool is_acks_all_forced = false;
+  // Each entry of these two configs is PARTITION:BROKER, or "*".
+  std::vector<std::string> leader_throttled_replicas{};
+  std::vector<std::string> follower_throttled_replicas{};
 };
 
 using PartitionName = std::pair<std::string, std::int32_t>;

@@ -26,8 +26,9 @@ class Case {
   // To be filled in before the next one is added.
   Finding& add(std::string reason, Severity severity, std::string subject, std::string summary);
   // What has been found about `subject` for one of these reasons is a cause of `effect`.
-  void blame(Finding& effect, const std::string& subject,
-             std::initializer_list<std::string_view> reasons) const;
+  // If `in_summary` is set, the summary of a cause must contain it.
+  void blame(Finding& effect, const std::string& subject, std::initializer_list<std::string_view> reasons,
+             std::string_view in_summary = {}) const;
   bool has(const std::string& subject, std::initializer_list<std::string_view> reasons) const;
 
   // A command that asks this cluster.
@@ -68,6 +69,10 @@ void blame_broker(const Case& found, Finding& effect, std::int32_t broker);
 std::optional<Remedy> disk_relief_remedy(const Case& found, std::int32_t id);
 // Returns how to raise a replication throttle, if Penstock has set it for a rebalance.
 std::optional<Remedy> own_throttle_remedy(const Case& found, std::int64_t rate);
+// Returns whether the broker's leader or follower throttle applies to a running replica of the partition that
+// is out of sync, but is not being added.
+bool throttles_recovery(const Facts& facts, const TopicFacts& topic, std::size_t index, std::int32_t id,
+                        bool is_leader);
 // Returns how to lift the leader or follower replication throttle of a known broker.
 Remedy throttle_remedy(const Case& found, std::int32_t id, bool is_leader);
 

@@ -10,18 +10,13 @@ namespace {
 // A limit is reported if its waits add up to this share of the time between the samples.
 constexpr double kDelayedShareMin = 0.25;
 
-// Returns whether this throttle can delay a running replica that is out of sync, but is not being added.
 bool delays_recovery(const Facts& facts, std::int32_t id, bool is_leader) {
-  const auto is_affected = [&](const PartitionFacts& partition) {
-    return std::ranges::any_of(partition.replicas, [&](std::int32_t replica) {
-      const BrokerFacts* broker = facts.broker(replica);
-      return (is_leader ? partition.leader : replica) == id && broker != nullptr && !broker->is_fenced &&
-             std::ranges::count(partition.isr, replica) + std::ranges::count(partition.adding, replica) == 0;
-    });
-  };
-  return std::ranges::any_of(facts.topics, [&](const auto& entry) {
-    return std::ranges::any_of(entry.second.partitions, is_affected);
-  });
+  for (const auto& [name, topic] : facts.topics) {
+    for (std::size_t index = 0; index < topic.partitions.size(); ++index) {
+      if (throttles_recovery(facts, topic, index, id, is_leader)) return true;
+    }
+  }
+  return false;
 }
 
 std::string limit_summary(std::int32_t id, const base::LimitDescription& limit) {
@@ -63,6 +58,21 @@ void report_limit(Case& found, std::int32_t id, const base::LimitDescription& li
 }
 
 }  // namespace
+
+bool throttles_recovery(const Facts& facts, const TopicFacts& topic, std::size_t index, std::int32_t id,
+                        bool is_leader) {
+  const PartitionFacts& partition = topic.partitions[index];
+  const auto is_recovering = [&](std::int32_t replica) {
+    if ((is_leader ? partition.leader : replica) != id) return false;
+    const BrokerFacts* broker = facts.broker(replica);
+    return broker != nullptr && !broker->is_fenced &&
+           std::ranges::count(partition.isr, replica) + std::ranges::count(partition.adding, replica) == 0;
+  };
+  if (std::ranges::none_of(partition.replicas, is_recovering)) return false;
+  const std::string wanted = fmt::format("{}:{}", index, id);
+  return std::ranges::any_of(is_leader ? topic.leader_throttled_replicas : topic.follower_throttled_replicas,
+                             [&](const std::string& entry) { return entry == "*" || entry == wanted; });
+}
 
 Remedy throttle_remedy(const Case& found, std::int32_t id, bool is_leader) {
   const BrokerFacts& broker = found.now.brokers.at(id);

@@ -81,19 +81,43 @@ Narrows narrows_of(const Facts& facts, std::int32_t id, const Inflow& inflow) {
   return narrows;
 }
 
-// Without a broker's metrics, only its config shows that a throttle may be the cause.
-void suggest_unmeasured_throttle(const Case& found, const Lacking& lacking, Finding& finding) {
-  for (const auto& [id, count] : lacking.by_broker) {
-    const Narrows narrows = narrows_of(found.now, id, {.names = {}, .leaders = lacking.leaders});
-    if (narrows.rate < 0) continue;
-    const std::optional<Gauges>& gauges = found.now.brokers.at(narrows.broker).gauges;
-    if (gauges && !gauges->limit_delay_seconds.empty()) continue;
-    finding.evidence.push_back(
-        fmt::format("{}.replication.throttled.rate of broker {} is {}/s, which may delay them", narrows.side,
-                    narrows.broker, bytes_text(narrows.rate)));
-    finding.remedies.push_back(throttle_remedy(found, narrows.broker, narrows.side == "leader"));
-    return;
+// Each entry has a broker's ID, and whether the throttle is on its leader side.
+using Throttles = std::set<std::pair<std::int32_t, bool>>;
+
+const char* throttle_rate_config(bool is_leader) {
+  return is_leader ? "leader.replication.throttled.rate" : "follower.replication.throttled.rate";
+}
+
+Throttles find_recovery_throttles(const Facts& facts, Lack lack) {
+  Throttles throttles;
+  for (const auto& [name, topic] : facts.topics) {
+    for (std::size_t index = 0; index < topic.partitions.size(); ++index) {
+      const PartitionFacts& partition = topic.partitions[index];
+      if (lack_of(topic, partition) != lack) continue;
+      for (const std::int32_t id : partition.replicas) {
+        const bool is_leader = id == partition.leader;
+        if (throttles_recovery(facts, topic, index, id, is_leader)) throttles.emplace(id, is_leader);
+      }
+    }
   }
+  return throttles;
+}
+
+// Without a broker's metrics, only its config shows that a throttle may be the cause. This names the lowest.
+void suggest_unmeasured_throttle(const Case& found, const Throttles& throttles, Finding& finding) {
+  Narrows lowest;
+  for (const auto& [id, is_leader] : throttles) {
+    const BrokerFacts* broker = found.now.broker(id);
+    if (broker == nullptr || (broker->gauges && !broker->gauges->limit_delay_seconds.empty())) continue;
+    const std::int64_t rate = is_leader ? broker->leader_rate : broker->follower_rate;
+    if (rate >= 0 && (lowest.rate < 0 || rate < lowest.rate))
+      lowest = {id, is_leader ? "leader" : "follower", rate};
+  }
+  if (lowest.rate < 0) return;
+  finding.evidence.push_back(
+      fmt::format("{}.replication.throttled.rate of broker {} is {}/s, which may delay them", lowest.side,
+                  lowest.broker, bytes_text(lowest.rate)));
+  finding.remedies.push_back(throttle_remedy(found, lowest.broker, lowest.side == "leader"));
 }
 
 void tell_lack(Case& found, Lack lack, const Lacking& lacking) {
@@ -104,10 +128,11 @@ void tell_lack(Case& found, Lack lack, const Lacking& lacking) {
   for (const auto& [id, count] : lacking.by_broker) {
     missing.push_back(fmt::format("broker {} ({})", id, counted(count, "partition")));
     blame_broker(found, finding, id);
-    found.blame(finding, broker_name(id), {"ReplicationThrottled", "ReplicaRecoveryThrottled"});
+    found.blame(finding, broker_name(id), {"ReplicationThrottled"});
   }
-  for (const std::int32_t leader : lacking.leaders)
-    found.blame(finding, broker_name(leader), {"ReplicaRecoveryThrottled"});
+  const Throttles throttles = find_recovery_throttles(found.now, lack);
+  for (const auto& [id, is_leader] : throttles)
+    found.blame(finding, broker_name(id), {"ReplicaRecoveryThrottled"}, throttle_rate_config(is_leader));
   finding.evidence.push_back("Replicas are offline or out of sync on " + some_of(missing));
   // Followers that are well may not get through to their leader.
   if (finding.causes.empty()) {
@@ -117,7 +142,7 @@ void tell_lack(Case& found, Lack lack, const Lacking& lacking) {
                            ? "Wait for the replicas to catch up, and verify that this list gets shorter"
                            : "Fix the cause, then verify that this list gets shorter",
                        found.ask(fmt::format("kafka-topics.sh --describe --{}-partitions", words.option))}};
-  if (lack != kOffline && finding.causes.empty()) suggest_unmeasured_throttle(found, lacking, finding);
+  if (lack != kOffline && finding.causes.empty()) suggest_unmeasured_throttle(found, throttles, finding);
   if (lack != kOffline) return;
   finding.remedies.push_back(
       {"Run an unclean leader election only for a partition whose in-sync replicas are permanently lost. "

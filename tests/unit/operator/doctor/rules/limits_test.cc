@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include <gtest/gtest.h>
 
 #include <fmt/core.h>
@@ -18,6 +20,8 @@ class DoctorLimits : public ::testing::Test {
       facts_.brokers[id] = {.contact = {"b:9092", Contact::kAnswers}, .heard_ago_ms = 100};
   }
   PartitionFacts& add_lagging_partition() {
+    facts_.topics["orders"].leader_throttled_replicas = {"0:1"};
+    facts_.topics["orders"].follower_throttled_replicas = {"*"};
     return facts_.topics["orders"].partitions.emplace_back(
         PartitionFacts{.leader = 1, .replicas = {1, 2}, .isr = {1}});
   }
@@ -60,6 +64,27 @@ TEST_F(DoctorLimits, ALeftoverThrottleIsTheCauseOfUnderReplication) {
     EXPECT_EQ(found[1].causes, std::vector<std::size_t>{0});
     EXPECT_FALSE(found[1].remedies.at(0).what.contains("Wait"));
   }
+}
+
+TEST_F(DoctorLimits, DoesNotBlameAThrottleThatOmitsTheReplica) {
+  add_lagging_partition();
+  facts_.topics["orders"].follower_throttled_replicas = {"1:2", "0:1"};
+  facts_.brokers[2].follower_rate = 1000;
+  const auto found = findings(2, "follower_replication_throttle", 2);
+  ASSERT_EQ(found.size(), 2U);
+  for (const Finding& finding : found) EXPECT_NE(finding.reason, "ReplicaRecoveryThrottled");
+  EXPECT_EQ(diagnose(facts_, facts_).findings.at(0).remedies.size(), 1U);
+}
+
+TEST_F(DoctorLimits, DoesNotBlameTheFollowerThrottleOfALeader) {
+  add_lagging_partition();
+  facts_.topics["other"] = {.min_isr = 2,
+                            .partitions = {{.leader = 2, .replicas = {2, 1}, .isr = {2}}},
+                            .follower_throttled_replicas = {"*"}};
+  const auto found = findings(1, "follower_replication_throttle", 2);
+  const auto orders = std::ranges::find(found, "PartitionsUnderReplicated", &Finding::reason);
+  ASSERT_TRUE(orders != found.end());
+  EXPECT_TRUE(orders->causes.empty());
 }
 
 TEST_F(DoctorLimits, TheCommandRemovesAThrottleWhereItIsSet) {

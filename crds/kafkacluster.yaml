@@ -1101,7 +1101,7 @@ spec:
                     description: Off starts no balancing moves. OnScale evens out the replicas and leaders of each topic after brokers are added or removed. Continuous does so at all times, and also relieves full disks and repairs rack placement. The value false, which is how YAML reads an unquoted Off, means Off. If omitted, the cluster keeps the default from when it was created, which is OnScale for new clusters.
                   bytesPerSecond:
                     x-kubernetes-int-or-string: true
-                    description: Hard limit on the replication traffic of moving partitions on each broker, such as 100Mi, for balancing, scale-down and replication factor changes. If omitted, each broker may copy 50Mi on top of what producers write to those partitions. A change also applies to running reassignments.
+                    description: Hard limit on the replication traffic of moving partitions on each broker, such as 100Mi, for balancing, scale-down and replication factor changes. A leader can exceed it while an existing replica catches up to rejoin the ISR. If omitted, each broker may copy 50Mi on top of what producers write to those partitions. A change also applies to running reassignments.
                     x-kubernetes-validations:
                     - rule: "type(self) == int ? self >= 1024 : isQuantity(self) && quantity(self).compareTo(quantity('1Ki')) >= 0"
                       message: must be a quantity of at least 1Ki, such as 50Mi

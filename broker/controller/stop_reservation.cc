@@ -11,8 +11,8 @@
 namespace penstock::metadata {
 namespace {
 
-// A replica that a reassignment is still copying protects no record, and resumes its copy after a restart. A
-// stop is therefore judged as if that replica did not exist.
+// A replica that a reassignment is still copying protects no record, and resumes its copy after a restart. It
+// therefore does not keep its own broker from stopping.
 bool is_being_copied(const Partition& partition, std::int32_t broker) {
   return contains(partition.adding_replicas, broker) && !contains(partition.isr, broker);
 }
@@ -22,11 +22,14 @@ bool has_established_replica(const Partition& partition, kafka::NodeId broker) {
 }
 
 // So many others in sync the partition must have. With as many replicas as min.insync.replicas, no stop could
-// keep it; then all the others must be there.
+// keep it; then all the others must be there. If the replication factor is rising, the new one counts,
+// because waiting for the copy keeps the partition writable.
 std::size_t others_needed(const Partition& partition, std::int32_t min_isr) {
   const auto established = std::ranges::count_if(
       partition.replicas, [&](std::int32_t id) { return !is_being_copied(partition, id); });
-  return std::min(static_cast<std::size_t>(min_isr), static_cast<std::size_t>(established) - 1);
+  const std::size_t target = partition.replicas.size() - partition.removing_replicas.size();
+  const std::size_t replicas = std::max(static_cast<std::size_t>(established), target);
+  return std::min(static_cast<std::size_t>(min_isr), replicas - 1);
 }
 
 std::optional<std::string> why_not_by_brokers(const MetadataImage& image, kafka::NodeId broker) {

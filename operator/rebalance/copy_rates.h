@@ -32,6 +32,7 @@ class CopyRates {
 
   // Records the rate at which producers write to a moving partition.
   void add_writes(const PartitionState& partition, std::int64_t bytes_per_second);
+  bool is_hard_limit() const { return is_hard_limit_; }
   RateRange range_of(std::int32_t broker, ThrottleSide side) const;
   // Returns whether writes use up the hard limit of the partition's leader, or of one of its destinations.
   bool is_too_low_for(const PartitionState& partition) const;

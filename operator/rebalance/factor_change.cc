@@ -113,11 +113,10 @@ class FactorDecider {
     supervision_.report_low_limit();
     if (progress.state != BalanceState::kWaiting || !progress.reason.empty() || change_.is_paused) return;
     if (backlog_.copies > 0 && grant_.slots == 0) {
-      progress.reason = "WaitingForSlot";
+      progress.reason = kWaitingForSlotReason;
       progress.message = fmt::format(
           "Waiting for a slot, because the replication factor changes of other topics use all {}. To run "
-          "more "
-          "moves at a time, raise spec.balancing.maxMoves of the KafkaCluster.",
+          "more moves at a time, raise spec.balancing.maxMoves of the KafkaCluster.",
           limits_.moves_max);
     } else if (std::ranges::count(seen_.plan.moves, planner::Wait::kDiskSpace, &planner::Move::wait) > 0) {
       progress.reason = "DiskSpace";

@@ -38,14 +38,20 @@ std::int64_t deal_slots(std::vector<SlotClaim> claims, std::int64_t free) {
   return granted;
 }
 
-// Returns the move that has copied the least, of the topic with the most slots. Each topic keeps one.
+// Returns the move that has copied the least, of the topic with the most slots. A topic loses its
+// last slot only if that move has stalled and its partition is larger than `waiting_bytes`. Two stalled
+// topics therefore do not keep discarding each other's copies.
 std::optional<PartitionKey> find_displaced_move(const ClusterLayout& layout, const ClusterSizes& sizes,
                                                 const std::set<PartitionKey>& proven,
-                                                const SlotsByTopic& held) {
+                                                const SlotsByTopic& held, const MoveWatch& watch,
+                                                std::int64_t waiting_bytes) {
   std::vector<std::tuple<std::int64_t, std::int64_t, PartitionKey>> candidates;
   for (const PartitionKey& key : proven) {
     const PartitionState& partition = *find_partition(layout, key.first, key.second);
-    if (!holds_factor_slot(partition) || held.at(key.first) < 2 || !can_cancel_move(partition)) continue;
+    if (!holds_factor_slot(partition) || !can_cancel_move(partition)) continue;
+    const bool yields_last_slot = watch.moves().contains(key) && watch.moves().at(key).is_stalled &&
+                                  sizes.size_of(key.first, key.second).value_or(0) > waiting_bytes;
+    if (held.at(key.first) < 2 && !yields_last_slot) continue;
     std::int64_t copied = 0;
     for (const std::int32_t id : partition.adding) copied += sizes.moving_replica_size(key, id).value_or(0);
     candidates.emplace_back(-held.at(key.first), copied, key);
@@ -69,6 +75,16 @@ void FactorBacklog::add(const ClusterLayout& layout, const ClusterSizes& sizes, 
   }
 }
 
+void FactorQueue::Entry::escalate_obstacle(BalanceProgress& progress, std::int64_t now_ms) {
+  if (progress.state != BalanceState::kWaiting || progress.reason.empty() ||
+      progress.reason == kWaitingForSlotReason) {
+    obstructed_since_ms.reset();
+    return;
+  }
+  if (!obstructed_since_ms) obstructed_since_ms = now_ms;
+  if (now_ms - *obstructed_since_ms >= kStallWindowMs) progress.state = BalanceState::kStalled;
+}
+
 FactorQueue::Entry& FactorQueue::renew(const FactorChange& change, std::int64_t now_ms) {
   Entry& entry = entries_[change.topic];
   if (entry.factor != change.factor) entry = {.factor = change.factor};
@@ -88,8 +104,8 @@ void FactorQueue::note_starts(Entry& entry, std::int64_t moves, std::int64_t now
 }
 
 SlotGrant FactorQueue::grant(const std::string& topic, const ClusterLayout& layout, const ClusterSizes& sizes,
-                             const std::set<PartitionKey>& proven, std::size_t moves_max,
-                             std::int64_t now_ms) {
+                             const std::set<PartitionKey>& proven, const MoveWatch& watch,
+                             std::size_t moves_max, std::int64_t now_ms) {
   SlotsByTopic held;
   auto free = static_cast<std::int64_t>(moves_max);
   for_each_partition(layout, [&](const std::string& name, std::int32_t, const PartitionState& one) {
@@ -112,7 +128,9 @@ SlotGrant FactorQueue::grant(const std::string& topic, const ClusterLayout& layo
   }
   if (!since_ms) since_ms = now_ms;
   if (std::abs(now_ms - std::max(*since_ms, started_at_ms_)) < kSlotWaitMs) return {};
-  auto displaced = find_displaced_move(layout, sizes, proven, held);
+  FactorBacklog waiting;
+  waiting.add(layout, sizes, topic, entries_.at(topic).factor);
+  auto displaced = find_displaced_move(layout, sizes, proven, held, watch, waiting.bytes);
   return {displaced ? 1 : 0, std::move(displaced)};
 }
 

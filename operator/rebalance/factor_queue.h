@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 
+#include "operator/rebalance/move_watch.h"
 #include "operator/rebalance/progress_damper.h"
 #include "operator/rebalance/snapshot.h"
 
@@ -21,11 +22,12 @@ namespace penstock::reconcile {
 // A topic without a slot takes one from another topic after no move has started for this long. Many small
 // topics therefore pass one slot on, instead of cancelling one copy each.
 inline constexpr std::int64_t kSlotWaitMs = 10'000;
+inline constexpr const char* kWaitingForSlotReason = "WaitingForSlot";
 
 // The partitions whose move has not started.
 struct FactorBacklog {
   std::int64_t moves = 0;
-  std::int64_t copies = 0;  // So many of the moves add replicas, and therefore need a slot.
+  std::int64_t copies = 0;  // This is the number of moves that add replicas, and therefore need a slot.
   std::int64_t bytes = 0;
 
   void add(const ClusterLayout& layout, const ClusterSizes& sizes, const std::string& topic,
@@ -45,7 +47,12 @@ class FactorQueue {
     std::int64_t started_moves = 0;
     std::int64_t renewed_at_ms = 0;
     std::optional<std::int64_t> waiting_since_ms;
+    std::optional<std::int64_t> obstructed_since_ms{};
     ProgressDamper report;
+
+    // Sets the state kStalled once an obstacle, such as a full disk, has prevented all moves for
+    // kStallWindowMs.
+    void escalate_obstacle(BalanceProgress& progress, std::int64_t now_ms);
   };
 
   // Adds the topic if it is new. The reference is valid until the topic is removed or expires.
@@ -57,7 +64,8 @@ class FactorQueue {
 
   // Returns how many copies the topic may start now. REQUIRES: renew() has added the topic.
   SlotGrant grant(const std::string& topic, const ClusterLayout& layout, const ClusterSizes& sizes,
-                  const std::set<PartitionKey>& proven, std::size_t moves_max, std::int64_t now_ms);
+                  const std::set<PartitionKey>& proven, const MoveWatch& watch, std::size_t moves_max,
+                  std::int64_t now_ms);
 
  private:
   std::map<std::string, Entry> entries_;

@@ -165,7 +165,7 @@ class Rebalancer::Engine {
     if (!change.is_paused) backlog.add(layout, sizes, change.topic, change.factor);
     SlotGrant grant;
     if (backlog.copies > 0)
-      grant = queue.grant(change.topic, layout, sizes, proven, limits.moves_max, now_ms);
+      grant = queue.grant(change.topic, layout, sizes, proven, memory_.watch, limits.moves_max, now_ms);
     const bool may_start = grant.slots > 0 || backlog.moves > backlog.copies;
     planner::Plan plan;
     if (change.factor && may_start) {
@@ -182,6 +182,7 @@ class Rebalancer::Engine {
     entry.is_blocked = !acted || change.is_paused || (may_start && decision.progress.started_moves == 0);
     if (!acted) co_return base::fail(acted.error());
     queue.note_starts(entry, decision.progress.started_moves, now_ms);
+    entry.escalate_obstacle(decision.progress, now_ms);
     co_return entry.report.damp(std::move(decision.progress), now_ms);
   }
 

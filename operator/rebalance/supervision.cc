@@ -15,8 +15,7 @@ constexpr int kDiskOvershootPercent = 5;
 std::string low_limit_text(const BalanceRequest& request, std::int64_t required) {
   return fmt::format(
       "Writes to the moving partitions use up the replication throttle of {}/s. Raise {} to {}Mi, or remove "
-      "it "
-      "so that the throttle follows the write rate.",
+      "it so that the throttle follows the write rate.",
       base::bytes_text(request.bytes_per_second), request.hard_limit_name, required >> 20);
 }
 
@@ -31,8 +30,20 @@ Supervision::Supervision(const RebalanceObservation& seen, const BalanceRequest&
     decision.rates.add_writes(*find_partition(seen.layout, key.first, key.second), move.write_rate);
 }
 
+// As in the planner, a broker that does not report its volumes has no limit.
+bool Supervision::can_store(std::int32_t broker, const PartitionKey& key) const {
+  const auto found = seen_.sizes.disks.find(broker);
+  if (found == seen_.sizes.disks.end()) return true;
+  const BrokerDisk& disk = found->second;
+  if (disk.is_cordoned) return false;
+  if (disk.total_bytes <= 0) return true;
+  const std::int64_t bytes = disk.used_bytes() + seen_.sizes.size_of(key.first, key.second).value_or(0);
+  return static_cast<double>(bytes) * 100 <=
+         static_cast<double>(disk.capacity_bytes()) * request_.goals.required_disk_limit_percent;
+}
+
 // A broker in a rack that has a replica already does not count, because that placement would be permanent.
-bool Supervision::has_other_destination(const PartitionState& partition) const {
+bool Supervision::has_other_destination(const PartitionKey& key, const PartitionState& partition) const {
   std::set<std::string> racks;
   for (const BrokerState& broker : seen_.layout.brokers) {
     if (has_id(partition.replicas, broker.id) && !request_.leaving.contains(broker.id))
@@ -40,15 +51,16 @@ bool Supervision::has_other_destination(const PartitionState& partition) const {
   }
   return std::ranges::any_of(seen_.layout.brokers, [&](const BrokerState& broker) {
     return !has_id(partition.replicas, broker.id) && !request_.leaving.contains(broker.id) &&
-           (broker.rack.empty() || !racks.contains(broker.rack));
+           (broker.rack.empty() || !racks.contains(broker.rack)) && can_store(broker.id, key);
   });
 }
 
 // Returns an empty string if the move may continue.
-std::string Supervision::why_cancel(const PartitionState& partition, const WatchedMove& move) const {
+std::string Supervision::why_cancel(const PartitionKey& key, const PartitionState& partition,
+                                    const WatchedMove& move) const {
   const auto is_leaving = [this](std::int32_t id) { return request_.leaving.contains(id); };
   // Without another destination, a replication factor change would only copy the same records again.
-  if (!is_changing_factor(partition) || has_other_destination(partition)) {
+  if (!is_changing_factor(partition) || has_other_destination(key, partition)) {
     if (move.unavailable_broker >= 0 && seen_.now_ms - move.unavailable_since_ms >= kCancelGraceMs)
       return fmt::format("destination broker {} is unavailable", move.unavailable_broker);
     if (const auto id = std::ranges::find_if(partition.adding, is_leaving); id != partition.adding.end())
@@ -73,7 +85,7 @@ bool Supervision::review(const PartitionKey& key) {
   const WatchedMove& move = watch_.moves().at(key);
   BalanceProgress& progress = decision_.progress;
   if (move.was_started_here || seen_.proven.contains(key)) {
-    if (std::string why = can_cancel_move(partition) ? why_cancel(partition, move) : ""; !why.empty()) {
+    if (std::string why = can_cancel_move(partition) ? why_cancel(key, partition, move) : ""; !why.empty()) {
       progress.cancelled.push_back({key, std::move(why)});
       return false;
     }
@@ -114,7 +126,9 @@ void Supervision::report_stall() const {
       "Check the brokers' disks and network, and raise {}{}any replication throttle "
       "that you have set on a broker.",
       request_.hard_limit_name, request_.hard_limit_name.empty() ? "" : " and ");
-  if (const std::int64_t limit = decision_.rates.sufficient_limit(); limit > 0) {
+  // Users copy this figure into their hard limit, so it must never lower that.
+  const std::int64_t hard_limit = decision_.rates.is_hard_limit() ? request_.bytes_per_second : 0;
+  if (const std::int64_t limit = decision_.rates.sufficient_limit(); limit > hard_limit) {
     progress.required_bytes_per_second = limit;
     progress.message +=
         fmt::format(" At the current write rate, each broker needs up to {}/s.", base::bytes_text(limit));

@@ -52,8 +52,10 @@ class Supervision {
   void report_low_limit() const;
 
  private:
-  std::string why_cancel(const PartitionState& partition, const WatchedMove& move) const;
-  bool has_other_destination(const PartitionState& partition) const;
+  std::string why_cancel(const PartitionKey& key, const PartitionState& partition,
+                         const WatchedMove& move) const;
+  bool can_store(std::int32_t broker, const PartitionKey& key) const;
+  bool has_other_destination(const PartitionKey& key, const PartitionState& partition) const;
 
   const RebalanceObservation& seen_;
   const BalanceRequest& request_;

@@ -83,10 +83,12 @@ class TopicThrottle {
 
   // A leader throttles every follower that is out of sync, so a restarted replica would wait behind the copy,
   // and so would the next restart. Until it has rejoined the ISR, only the new replicas throttle the copy.
+  // A hard limit stays in force while the replica's broker is down, which can last for hours.
   void exempt_lagging_replicas(const ClusterLayout& layout, std::int32_t index,
-                               const PartitionState& partition) {
+                               const PartitionState& partition, bool is_hard_limit) {
     const auto lagging = without_ids(without_ids(partition.replicas, partition.adding), partition.isr);
-    const auto gone = without_ids(partition.removing, broker_ids_of(layout));
+    const auto gone =
+        without_ids(is_hard_limit ? partition.replicas : partition.removing, broker_ids_of(layout));
     if (!without_ids(lagging, gone).empty()) leaders_.own.erase(index);
   }
 
@@ -187,7 +189,7 @@ aio::Task<Result<>> write_marks(TopicAdmin& admin, const ClusterLayout& layout,
       const PartitionState* partition = name == topic ? find_partition(layout, topic, index) : nullptr;
       if (partition == nullptr) continue;
       throttle.add(index, *partition, partition->target());
-      throttle.exempt_lagging_replicas(layout, index, *partition);
+      throttle.exempt_lagging_replicas(layout, index, *partition, request.rates.is_hard_limit());
     }
     for (const PartitionMove& move : request.moves) {
       const auto* partition = move.topic == topic ? find_partition(layout, topic, move.partition) : nullptr;

@@ -140,8 +140,15 @@ StepResult apply_replica_plan(TopicContext& context, const TopicState& live, con
   }
   FactorQueue& changes = context.deps.rebalancers.of(context.topic.cluster.key())->engine.factor_changes();
   if (!plan.needs_factor_step) changes.remove(context.topic_name);
-  if (context.reassignment)
-    outcome.findings.push_back(report_reassignment(*context.reassignment, changes, context.topic_name));
+  if (!context.reassignment) co_return outcome;
+  Finding report = report_reassignment(*context.reassignment, changes, context.topic_name);
+  // Of two equally severe findings, the later one is reported. That must be the cause of a pause.
+  const auto pause = std::ranges::find(context.findings, "NotEnoughBrokers", &Finding::reason);
+  if (pause != context.findings.end()) {
+    context.findings.insert(pause, std::move(report));
+  } else {
+    outcome.findings.push_back(std::move(report));
+  }
   co_return outcome;
 }
 

@@ -386,7 +386,7 @@ std::int64_t last_progress_ms(const ClusterContext& context) {
   return is_unchanged && stored ? std::min(*stored, context.wall_ms) : context.wall_ms;
 }
 
-// Returns the topics whose replicas are being copied. A failed request returns none.
+// Returns the topics of the moving partitions that the refused stop names. A failed request returns none.
 aio::Task<std::vector<std::string>> find_moving_topics(const ClusterContext& context) {
   const auto& meta = context.cluster.meta;
   const std::string endpoints = ready_endpoints(context.deps, meta.ns, meta.name);
@@ -394,7 +394,12 @@ aio::Task<std::vector<std::string>> find_moving_topics(const ClusterContext& con
   if (endpoints.empty() || !context.view || context.lacks_controller()) co_return topics;
   const auto admin = context.deps.admins.of(meta.key(), endpoints);
   if (const auto moves = co_await admin->list_moves()) {
-    for (const auto& [topic, partitions] : *moves) topics.push_back(topic);
+    for (const auto& [topic, partitions] : *moves) {
+      for (const auto& [index, move] : partitions) {
+        if (context.rollout->message.contains(" " + topic + "-" + std::to_string(index) + " "))
+          topics.push_back(topic);
+      }
+    }
   }
   co_return topics;
 }
@@ -419,8 +424,8 @@ aio::Task<Finding> describe_progress(const ClusterContext& context, const Pods& 
       moving.empty()
           ? "To continue without the safety checks, delete pod " + pods.outdated.front().meta.name + "."
           : "Replicas of " + base::some_of(moving) +
-                " are being copied. If the restart waits for one of them, "
-                "follow status.balancing, and raise spec.balancing.bytesPerSecond to finish the copy sooner.";
+                " are being copied, and status.balancing shows the progress. If you have set "
+                "spec.balancing.bytesPerSecond, raise it to finish the copy sooner.";
   co_return blocked(
       "RolloutStalled",
       "The rolling restart has restarted no pod for " + std::to_string(limit_ms / 60'000) + " minutes. " +

@@ -94,10 +94,10 @@ TEST_F(StopsTest, PartitionsKeepTheirMinimumWhereTheyCan) {
 
 TEST_F(StopsTest, AReplicaThatIsBeingCopiedNeitherBlocksNorPermitsAStop) {
   auto epochs = start_brokers(3);
-  create_on("orders", {1, 2}, {{"min.insync.replicas", "2"}});
+  create_on("orders", {1, 2}, {{"min.insync.replicas", "1"}});
   create_on("alone", {1});
   reassign("orders", {1, 2, 3});
-  reassign("alone", {1, 3});
+  reassign("alone", {3});
   ASSERT_TRUE(reserve(3)) << reason_;
   beat(3, epochs[3], true);
   restart(3, epochs);
@@ -106,6 +106,17 @@ TEST_F(StopsTest, AReplicaThatIsBeingCopiedNeitherBlocksNorPermitsAStop) {
   EXPECT_EQ(alter_isr("orders", {1}, epochs), ErrorCode::kNone);
   EXPECT_FALSE(reserve(1));
   EXPECT_FALSE(reserve(2));
+}
+
+TEST_F(StopsTest, AStopWaitsForACopyThatKeepsThePartitionWritable) {
+  auto epochs = start_brokers(4);
+  create_on("orders", {1, 2}, {{"min.insync.replicas", "2"}});
+  create_on("alone", {4});
+  reassign("orders", {1, 2, 3});
+  reassign("alone", {4, 3});
+  for (const std::int32_t broker : {1, 2, 4}) EXPECT_FALSE(reserve(broker)) << broker;
+  EXPECT_EQ(alter_isr("orders", {1, 2, 3}, epochs), ErrorCode::kNone);
+  EXPECT_TRUE(reserve(1)) << reason_;
 }
 
 TEST_F(StopsTest, NobodyStopsWhileAnotherIsOut) {

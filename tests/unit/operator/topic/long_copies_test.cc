@@ -188,6 +188,7 @@ TEST(LongCopies, KeepTheirProgressWhileTheOnlyDestinationIsDown) {
   const Json copied = world.progress().at("copiedBytes");
   world.pods_not_ready = {"demo-2"};
   world.settle();
+  EXPECT_EQ(world.ready("reason"), "NotEnoughBrokers");
   world.wait_ms(kStallWindowMs);
   EXPECT_EQ(world.moving("busy"), 1);
   EXPECT_EQ(world.progress()["copiedBytes"], copied);
@@ -232,6 +233,69 @@ TEST(LongCopies, AreNamedByAStalledRollout) {
   const std::string message = kube::find_condition(world.cluster(), "Stalled").value("message", "");
   EXPECT_TRUE(message.contains("Replicas of busy are being copied")) << message;
   EXPECT_FALSE(message.contains("delete pod"));
+  world.brokers.refusal = "the replica of not-busy-0 on broker 1 is not in sync";
+  world.wait_ms(2'000);
+  const std::string unrelated = kube::find_condition(world.cluster(), "Stalled").value("message", "");
+  EXPECT_TRUE(unrelated.contains("delete pod") && !unrelated.contains("bytesPerSecond")) << unrelated;
+}
+
+TEST(LongCopies, KeepToAHardLimitWhileAnExistingReplicaIsDown) {
+  CopyWorld world(1, R"({"balancing":{"bytesPerSecond":"10Mi"}})");
+  PartitionState& partition = world.layout()[0];
+  const std::int32_t follower = without_ids(partition.isr, {partition.leader}).at(0);
+  partition.isr = {partition.leader};
+  world.pods_not_ready = {"demo-" + std::to_string(follower)};
+  world.settle();
+  const std::string marks = world.admin.topics.at("busy").configs[resources::kLeaderMarks];
+  EXPECT_TRUE(resources::MoveMarks::parse(marks).own.contains(0));
+}
+
+TEST(LongCopies, GiveUpTheLastSlotOnlyWhenStalledAndToASmallerTopic) {
+  for (const bool is_smaller : {true, false}) {
+    CopyWorld world(1, R"({"balancing":{"maxMoves":1,"bytesPerSecond":"1Mi"}})");
+    world.write_rate = 2 * kMebibyte;
+    world.admin.partition_bytes["other"] = (is_smaller ? 1 : 20'000) * kMebibyte;
+    world.raise("other", 1);
+    world.run_for(60);
+    EXPECT_EQ(world.moving("other"), 0);
+    world.run_for(kStallWindowMs / 1000);
+    EXPECT_EQ(world.moving("other"), is_smaller ? 1 : 0);
+    EXPECT_EQ(world.admin.moving_max, 1u);
+  }
+}
+
+TEST(LongCopies, StallWithoutDiskSpace) {
+  CopyWorld world(1);
+  world.admin.capacity_bytes[world.layout()[0].adding.at(0)] = 50;
+  world.admin.copied_bytes = 49;
+  world.wait_ms(60'000);
+  ASSERT_EQ(world.moving("busy"), 0);
+  EXPECT_EQ(world.ready("reason"), "Reassigning");
+  world.run_for(kStallWindowMs / 1000 + 30);
+  EXPECT_EQ(world.ready("reason"), "ReassignmentStalled");
+  world.admin.capacity_bytes.clear();
+  world.wait_ms(60'000);
+  EXPECT_EQ(world.ready("reason"), "Reassigning");
+}
+
+TEST(LongCopies, NeverRequireLessThanTheHardLimit) {
+  CopyWorld world(1, R"({"balancing":{"bytesPerSecond":"200Mi"}})");
+  for (std::int64_t ms = 0; ms < kStallWindowMs + 30'000; ms += 10'000) {
+    world.admin.partition_bytes["busy"] += 10 * kMebibyte;
+    world.wait_ms(10'000);
+  }
+  EXPECT_EQ(world.progress()["reason"], "NotCatchingUp");
+  EXPECT_FALSE(world.progress().contains("requiredBytesPerSecond"));
+}
+
+TEST(LongCopies, KeepADestinationThatIsDownIfTheOtherBrokerHasNoSpace) {
+  CopyWorld world(1, R"({"replicas":4,"balancing":{"mode":"Off"}})");
+  const std::int32_t down = world.layout()[0].adding.at(0);
+  world.admin.capacity_bytes[5 - down] = 1'000 * kMebibyte;
+  world.pods_not_ready = {"demo-" + std::to_string(down)};
+  world.settle();
+  world.wait_ms(kCancelGraceMs);
+  EXPECT_EQ(world.layout()[0].adding, std::vector{down});
 }
 
 TEST(GrowthMeter, IgnoresRetentionAndForgetsOldWrites) {

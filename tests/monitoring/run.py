@@ -126,7 +126,13 @@ class WithOperator(LocalClusterTest):
         for partition in range(3):
             kcat(self, "-P", "-t", "test", "-p", str(partition), input_text=("x" * 16383 + "\n") * 512)
         scale_up("1Ki")
-        wait_until(lambda: self.prometheus.query('penstock_balancing_state{state="Stalled"} == 1'), 450, "balancing stalls")
+
+        def write_and_check():
+            """Any throttle admits a batch every 10 seconds, so only further writes keep the lag from falling."""
+            for partition in range(3):
+                kcat(self, "-P", "-t", "test", "-p", str(partition), input_text=("x" * 16383 + "\n") * 64)
+            return self.prometheus.query('penstock_balancing_state{state="Stalled"} == 1')
+        wait_until(write_and_check, 450, "balancing stalls", interval=8)
         self.prometheus.wait_firing("PenstockBalancingStalled", {"cluster": "demo"})
         scale_up("50Mi")
         self.prometheus.wait_quiet()

@@ -2,9 +2,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdint>
+#include <latch>
 #include <map>
 #include <memory>
 #include <optional>
@@ -301,6 +303,26 @@ TEST(AsioReactor, FiresTimersInOrderAndNotTheCancelled) {
   });
   reactor.run();
   EXPECT_EQ(fired, (std::vector<int>{1, 3}));
+}
+
+TEST(BlockingPool, AnOverloadDrainsInOrderPastAThreadThatHangs) {
+  constexpr int kThreads = 2;
+  for (const int factor : {2, 10}) {
+    std::latch submitted(1);
+    std::latch drained(1);
+    std::vector<int> completed;
+    {
+      BlockingPool pool(kThreads);
+      pool.submit([&] { drained.wait(); });
+      pool.submit([&] { submitted.wait(); });
+      for (int i = 0; i < factor * kThreads; ++i) pool.submit([&, i] { completed.push_back(i); });
+      pool.submit([&] { drained.count_down(); });
+      submitted.count_down();
+      drained.wait();
+    }
+    EXPECT_EQ(std::ssize(completed), factor * kThreads);
+    EXPECT_TRUE(std::ranges::is_sorted(completed));
+  }
 }
 
 }  // namespace

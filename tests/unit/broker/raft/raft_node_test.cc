@@ -1,6 +1,9 @@
 // What a node tells others is on its disk before, whatever a power loss takes.
 #include "broker/raft/raft_node.h"
 
+#include <algorithm>
+#include <vector>
+
 #include <gtest/gtest.h>
 
 #include "base/aio/sim_scheduler.h"
@@ -234,6 +237,51 @@ TEST_F(ColdRaftNodeTest, AReplicaThatWasAwayIsServedBesideTheReactor) {
   ASSERT_TRUE(first);
   EXPECT_EQ(first->base_offset(), Offset(3));
   EXPECT_EQ(cold_.waits().size(), waits);
+  stop_and_wait(*node_, reactor_, scheduler_);
+}
+
+TEST_F(RaftNodeTest, AnOverloadOfRequestsCompletesThoseThatWereAdmitted) {
+  constexpr std::ptrdiff_t kRequestsMax = 4096;
+  int epoch = 2;
+  for (const int factor : {2, 10, 1}) {
+    // Each response waits until the vote of the new epoch is on disk.
+    const VoteAsk vote{.from = key_of(1), .to = key_of(2), .epoch = LeaderEpoch(epoch += 10)};
+    std::vector<std::optional<Message>> responses(static_cast<std::size_t>(factor * kRequestsMax));
+    reactor_.post([&] {
+      for (auto& response : responses) aio::start_detached(ask(*node_, vote, response));
+    });
+    scheduler_.run_for(base::milliseconds(500));
+    const auto is_granted = [](const auto& response) {
+      return response && std::get<VoteAnswer>(*response).is_granted;
+    };
+    EXPECT_EQ(std::ranges::count_if(responses, is_granted), kRequestsMax);
+  }
+}
+
+TEST_F(ColdRaftNodeTest, AnOverloadOfSnapshotRequestsDrainsAtCapacityWhileRecordsCommit) {
+  constexpr std::size_t kPiecesMax = 16;
+  const OffsetAndEpoch id{node_->high_watermark(), node_->epoch()};
+  const auto write = [&]() -> aio::Task<> {
+    EXPECT_TRUE(co_await node_->write_snapshot(id, 0, [](SnapshotWriter&) { return base::Result<>{}; }));
+  };
+  reactor_.post([&] { aio::start_detached(write()); });
+  scheduler_.run_for(base::seconds(1));
+  const SnapshotAsk request{.from = key_of(7), .epoch = id.epoch, .snapshot = id, .bytes_max = 100};
+  const auto has_piece = [](const auto& response) {
+    return !std::get<SnapshotAnswer>(response.value()).piece.empty();
+  };
+  for (const std::size_t factor : {2U, 10U}) {
+    std::vector<std::optional<Message>> pending(factor * kPiecesMax);
+    for (std::size_t round = 0; round < factor; ++round) {
+      reactor_.post([&] {
+        for (auto& response : pending) aio::start_detached(ask(*node_, request, response));
+      });
+      append();
+      scheduler_.run_for(base::milliseconds(20));
+      EXPECT_EQ(node_->high_watermark(), node_->end_offset());
+      EXPECT_EQ(std::erase_if(pending, has_piece), kPiecesMax);
+    }
+  }
   stop_and_wait(*node_, reactor_, scheduler_);
 }
 

@@ -34,10 +34,10 @@ class FetcherStateTest : public ::testing::Test {
     EXPECT_TRUE(stopping.is_done());
   }
 
-  void host(int index) {
+  void host(int index, const storage::LogConfig& config = {}) {
     auto log = storage::Log::open({.disk = &watched_,
                                    .directory = kDataDirectory + "/orders-" + std::to_string(index),
-                                   .config = {},
+                                   .config = config,
                                    .is_clean = true});
     ASSERT_TRUE(log) << log.error().what();
     set_.add(std::make_unique<Partition>(key_of(index), "orders-" + std::to_string(index), kSelf,
@@ -542,6 +542,72 @@ TEST_F(FetcherStateTest, OnlyAReplicaOutsideTheIsrWaitsForTheThrottle) {
   now_ += seconds(10);
   EXPECT_EQ(ask(), std::vector{1});
   set_.set_quotas(nullptr);
+}
+
+TEST_F(FetcherStateTest, AnOverloadOfRestingLogsIsWokenWhileAnOpenLogReplicates) {
+  constexpr int kWakeWorkers = 4;
+  int end = 2;
+  for (const int factor : {2, 10}) {
+    const int first = std::exchange(end, end + factor * kWakeWorkers);
+    const auto replicate = [&](std::int64_t offset) {
+      const std::int64_t open_end = partition(0).log_end_offset().value();
+      std::vector<FetchResponse::PartitionData> data;
+      for (int i = first; i < end; ++i) data.push_back(records_for(i, offset, 2));
+      data.push_back(records_for(0, open_end, 2));
+      ask();
+      respond(std::move(data));
+      EXPECT_EQ(partition(0).log_end_offset(), Offset(open_end + 2));
+    };
+    for (int i = first; i < end; ++i) host(i);
+    replicate(0);
+    for (int i = first; i < end; ++i) ASSERT_TRUE(partition(i).log().flush() && partition(i).log().rest());
+    replicate(2);
+    EXPECT_EQ(partition(first).log_end_offset(), Offset(2));
+    scheduler_.run_for(factor * aio::SimScheduler::Options{}.blocking_max);
+    now_ += milliseconds(20);
+    replicate(2);
+    for (int i = first; i < end; ++i) EXPECT_EQ(partition(i).log_end_offset(), Offset(4));
+  }
+}
+
+TEST_F(FetcherStateTest, AnOverloadOfRefetchesTakesTurnsWhileOtherPartitionsReplicate) {
+  constexpr int kSlots = 4;
+  storage::LogConfig compacted;
+  compacted.is_compacted = true;
+  compacted.compaction.delete_retention_ms = 0;
+  int end = 2;
+  for (const int factor : {2, 10}) {
+    const int first = std::exchange(end, end + factor * kSlots);
+    const auto replicate = [&](int from, int count, std::int64_t offset) {
+      const std::int64_t other_end = partition(0).log_end_offset().value();
+      std::vector<FetchResponse::PartitionData> data = {records_for(0, other_end, 2)};
+      for (int i = from; i < from + count; ++i)
+        data.emplace_back(records_for(i, offset, 2)).high_watermark = offset + 2;
+      ask();
+      respond(std::move(data));
+      scheduler_.run_for(milliseconds(100));
+      EXPECT_EQ(partition(0).log_end_offset(), Offset(other_end + 2));
+    };
+    for (int i = first; i < end; ++i) host(i, compacted);
+    replicate(first, end - first, 0);
+    now_ += std::chrono::hours(1);
+    replicate(first, end - first, 10);  // The gap makes each of them need a refetch.
+    for (int next = first; next < end; next += kSlots) {
+      const auto started = state_.update_refetches(now_);
+      ASSERT_EQ(std::ssize(started), kSlots);
+      EXPECT_TRUE(state_.update_refetches(now_).empty());
+      for (const auto& refetch : started) {
+        refetch->set_epoch_start(Offset(0));
+        aio::start_detached(
+            LogRefetch::run(refetch, {.has_disk_space = [] { return true; }, .on_change = [] {}}));
+      }
+      scheduler_.run_for(milliseconds(100));
+      replicate(next, kSlots, 10);
+    }
+    EXPECT_TRUE(state_.update_refetches(now_).empty());
+    EXPECT_FALSE(state_.has_refetches());
+    for (int i = first; i < end; ++i) EXPECT_EQ(partition(i).log_end_offset(), Offset(12));
+  }
 }
 
 }  // namespace

@@ -141,5 +141,31 @@ TEST_F(IsrMailboxTest, AStopEndsTheWaitBeforeTheNextTry) {
   EXPECT_EQ(mailbox_.use_count(), 1);
 }
 
+// The controller takes 10 ms for a request, in which time partition 0 submits several proposals.
+TEST_F(IsrMailboxTest, AnOverloadOfProposalsLeavesNoBacklog) {
+  const auto propose = [&](int index, int epoch) {
+    IsrProposal proposal;
+    proposal.key = key_of(index);
+    proposal.partition_epoch = kafka::PartitionEpoch(epoch);
+    mailbox_->submit(std::move(proposal), set_);
+  };
+  for (const int factor : {2, 10}) {
+    requests_.clear();
+    propose(0, 0);
+    scheduler_.run_for(milliseconds(1));
+    for (int round = 1; round <= 20; ++round) {
+      for (int i = 1; i <= factor; ++i) propose(0, 100 * round + i);
+      propose(1, round);
+      scheduler_.run_for(milliseconds(10));
+      const auto& sent = requests_.back().topics.at(0).partitions;
+      ASSERT_EQ(sent.size(), 2U);
+      EXPECT_EQ(sent[0].partition_epoch, 100 * round + factor);
+      EXPECT_EQ(sent[1].partition_epoch, round);
+    }
+    scheduler_.run_for(base::seconds(1));
+    EXPECT_EQ(requests_.size(), 21U);
+  }
+}
+
 }  // namespace
 }  // namespace penstock::replication::isr_mailbox_test

@@ -161,5 +161,18 @@ TEST_F(LateAppendsTest, ManyBatchesThatGrowAreNotUnpackedInOneTurn) {
   for (int i = 0; i < 200; ++i) EXPECT_EQ(sent_[static_cast<std::size_t>(i)].offset(), Offset(i));
 }
 
+TEST_F(LateAppendsTest, AnOverloadFromOneClientDelaysAnotherByOneAppend) {
+  const base::Bytes slow = bomb();
+  for (const int factor : {2, 10}) {
+    const std::int64_t start = set_.find(key_of(0))->log_end_offset().value();
+    for (int i = 0; i < factor; ++i) send(1, 0, slow);
+    Sent& last = sent_.back();
+    Sent& other = send(2, 0, slow);
+    scheduler_.run_for(base::seconds(1));
+    EXPECT_EQ(other.offset(), Offset(start + 1));
+    EXPECT_EQ(last.offset(), Offset(start + factor));
+  }
+}
+
 }  // namespace
 }  // namespace penstock::replication::late_appends_test

@@ -1,5 +1,6 @@
 #include "broker/replication/verifications.h"
 
+#include <algorithm>
 #include <deque>
 
 #include <gtest/gtest.h>
@@ -258,6 +259,25 @@ TEST_F(VerificationsTest, WhoSaysThatItIsAnotherProducerLeavesNothingBehind) {
   coordinator_.answers = {ErrorCode::kInvalidProducerIdMapping};
   EXPECT_EQ(produce({.sequence = -1, .epoch = INT16_MAX}).error, ErrorCode::kInvalidProducerIdMapping);
   EXPECT_EQ(produce({}).error, ErrorCode::kNone);
+}
+
+// A producer has one verification at a time, and each rejected batch needs its own.
+TEST_F(VerificationsTest, AnOverloadDelaysOnlyItsOwnProducer) {
+  for (const std::int64_t factor : {2, 10}) {
+    std::vector<Sent*> backlog;
+    for (int i = 0; i < factor; ++i) backlog.push_back(&send({.producer = factor}));
+    Sent& other = send({.producer = 100 + factor});
+    for (int round = 1; round <= factor; ++round) {
+      coordinator_.answers = {ErrorCode::kCoordinatorLoadInProgress};
+      scheduler_.run_for(round == 1 ? milliseconds(1) : coordinator_.takes);
+      EXPECT_EQ(std::ranges::count_if(backlog, [](Sent* sent) { return sent->running->is_done(); }),
+                round - 1);
+      ASSERT_EQ(other.running->is_done(), round > 1);
+    }
+    EXPECT_TRUE(other.outcome().is_ok());
+    EXPECT_TRUE(produce({.producer = factor}).is_ok());
+    for (Sent* sent : backlog) EXPECT_EQ(sent->outcome().error, ErrorCode::kNotEnoughReplicas);
+  }
 }
 
 }  // namespace

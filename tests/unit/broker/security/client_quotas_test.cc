@@ -116,5 +116,21 @@ TEST_F(ClientQuotasTest, RejectedConnectionsDoNotLowerTheRate) {
   }
 }
 
+TEST_F(ClientQuotasTest, AnOverloadOfClientIdsSparesAClientThatHasABucket) {
+  set({.client_id = kAny}, Rate::kProduce, 100);
+  for (const std::size_t factor : {2U, 10U}) {
+    EXPECT_EQ(produce("a", "steady", 100), seconds(0));
+    std::size_t unthrottled = 0;
+    for (std::size_t i = 0; i < factor * ClientQuotas::kBucketsMax; ++i)
+      unthrottled += produce("a", std::to_string(i), 1000) == seconds(0) ? 1 : 0;
+    EXPECT_EQ(unthrottled, ClientQuotas::kBucketsMax);
+    EXPECT_EQ(produce("a", "steady", 100), seconds(0));
+    now += seconds(11);
+    for (const char* id : {"x", "y"}) EXPECT_EQ(produce("a", id, 1000), seconds(0));
+    quotas.use(std::make_shared<QuotaTable>());  // The next round starts without buckets.
+    quotas.use(std::make_shared<QuotaTable>(table));
+  }
+}
+
 }  // namespace
 }  // namespace penstock::security::client_quotas_test

@@ -64,5 +64,35 @@ TEST_F(DownloadCacheTest, TheNumberOfRunningDownloadsIsBounded) {
   EXPECT_EQ(cache_.download_count(), Cache::kDownloadsMax);
 }
 
+TEST_F(DownloadCacheTest, AnOverloadCompletesAtCapacityAndStillServesCachedValues) {
+  int key = 0;
+  for (const std::size_t factor : {2U, 10U}) {
+    ASSERT_TRUE(calls_.wait(get(-1)));
+    std::vector<std::shared_ptr<std::optional<Cache::Found>>> results(factor * Cache::kDownloadsMax);
+    for (auto& result : results) result = calls_.start(get(++key));
+    EXPECT_TRUE(calls_.wait(get(-1)));
+    calls_.scheduler.run_for(base::milliseconds(1001));
+    std::size_t completed = 0;
+    for (const auto& result : results) completed += result->value() ? 1 : 0;
+    EXPECT_EQ(completed, Cache::kDownloadsMax);
+    EXPECT_EQ(cache_.size_bytes(), 30U);
+    EXPECT_TRUE(calls_.wait(get(key))) << "the retry of a rejected download succeeds";
+  }
+}
+
+TEST_F(DownloadCacheTest, AnOverloadOfPrefetchesLeavesDownloadsForReads) {
+  int key = 0;
+  for (const std::size_t factor : {2U, 10U}) {
+    calls_.reactor.post([&] {
+      for (std::size_t i = 0; i < factor * Cache::kDownloadsMax; ++i)
+        cache_.prefetch(++key, [this] { return download(0); });
+    });
+    calls_.scheduler.run_for(base::milliseconds(1));
+    EXPECT_EQ(cache_.download_count(), Cache::kDownloadsMax / 2);
+    EXPECT_TRUE(calls_.wait(get(++key)));
+    EXPECT_EQ(cache_.download_count(), 0U);
+  }
+}
+
 }  // namespace
 }  // namespace penstock::remote::download_cache_test

@@ -1,5 +1,6 @@
 #include "broker/server/transactions/share_state_router.h"
 
+#include <numeric>
 #include <set>
 
 #include <gtest/gtest.h>
@@ -158,6 +159,27 @@ TEST_F(ShareStateRouterTest, StoppingEndsRetriesAndRejectsNewRequests) {
   scheduler.run_for(base::seconds(1));
   EXPECT_EQ(error_of(waiting), ErrorCode::kCoordinatorNotAvailable);
   EXPECT_EQ(error_of(late), ErrorCode::kCoordinatorNotAvailable);
+}
+
+TEST_F(ShareStateRouterTest, AnOverloadOfPartitionsInOneRequestDelaysNoOtherGroup) {
+  add_topic("__share_group_state", {7, 2});
+  constexpr auto kTwoRoundTrips = base::milliseconds(11);
+  for (const std::size_t factor : {2U, 10U}) {
+    std::vector<std::int32_t> partitions(factor * coordinator::ShareCoordinators::kOperationsInFlightMax);
+    std::iota(partitions.begin(), partitions.end(), 0);
+    std::optional<Response> large;
+    send(large, partitions);
+    // The last of these requests follows the overload.
+    for (std::size_t i = 0; i <= factor; ++i) {
+      std::optional<Response> small;
+      send(small, {0}, "other");
+      scheduler.run_for(kTwoRoundTrips);
+      EXPECT_EQ(error_of(small), ErrorCode::kNone);
+    }
+    const auto& rows = large.value().results.at(0).partitions;
+    EXPECT_EQ(rows.size(), partitions.size());
+    for (const auto& row : rows) ASSERT_EQ(row.error_code, 0);
+  }
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "broker/server/transactions/transaction_markers.h"
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <string>
@@ -168,6 +169,26 @@ TEST_F(TransactionMarkersTest, ManyGoTogether) {
   scheduler_.run_for(base::seconds(1));
   EXPECT_EQ(reported_.size(), 100U);
   EXPECT_LT(requests_, 20);
+}
+
+TEST_F(TransactionMarkersTest, AnOverloadDrainsAtCapacityAndDelaysNoOtherLeader) {
+  using Queue = peers::NodeQueue<int, int>;
+  constexpr std::int64_t kMarkersPerMs = Queue::kInFlightMax * Queue::kItemsMax;
+  for (const int factor : {2, 10}) {
+    reported_.clear();
+    for (std::int64_t producer = 1; producer <= factor * kMarkersPerMs; ++producer)
+      send(producer, {{"orders", {1}}});
+    send(0, {{"orders", {0}}});
+    scheduler_.run_for(base::microseconds(1500));
+    EXPECT_EQ(std::ranges::count(reported_, "etl-0"), 1);
+    EXPECT_LE(std::ssize(reported_), kMarkersPerMs + 1);
+    scheduler_.run_for(base::milliseconds(factor));
+    EXPECT_EQ(std::ssize(reported_), factor * kMarkersPerMs + 1);
+    reported_.clear();
+    send();
+    scheduler_.run_for(base::microseconds(1500));
+    EXPECT_EQ(reported_.size(), 1U);
+  }
 }
 
 }  // namespace

@@ -109,6 +109,8 @@ std::optional<base::Duration> ClientQuotas::take(Rate quota, Client client, doub
   bucket->used += amount;
   double seconds = std::min((bucket->used - size_of(*bucket)) / bucket->rate, kWaitSecondsMax);
   if (seconds <= 0) return base::Duration::zero();
+  // Unrelated clients share a bucket now, and the others' usage is forgotten when its windows end.
+  if (buckets_.size() > kBucketsMax) seconds = std::min(seconds, (amount + size_of(*bucket)) / bucket->rate);
   if (quota == Rate::kConnections) bucket->used -= amount;
   if (quota == Rate::kTime) {
     // A machine that stood still for a moment is not the client's fault for long.

@@ -124,6 +124,7 @@ TEST_F(ClientQuotasTest, AnOverloadOfClientIdsSparesAClientThatHasABucket) {
     for (std::size_t i = 0; i < factor * ClientQuotas::kBucketsMax; ++i)
       unthrottled += produce("a", std::to_string(i), 1000) == seconds(0) ? 1 : 0;
     EXPECT_EQ(unthrottled, ClientQuotas::kBucketsMax);
+    EXPECT_EQ(produce("a", "late", 100), seconds(11));
     EXPECT_EQ(produce("a", "steady", 100), seconds(0));
     now += seconds(11);
     for (const char* id : {"x", "y"}) EXPECT_EQ(produce("a", id, 1000), seconds(0));

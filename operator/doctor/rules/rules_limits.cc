@@ -10,13 +10,35 @@ namespace {
 // A limit is reported if its waits add up to this share of the time between the samples.
 constexpr double kDelayedShareMin = 0.25;
 
-bool delays_recovery(const Facts& facts, std::int32_t id, bool is_leader) {
+constexpr std::size_t kTopicRemediesMax = 3;
+
+std::vector<std::string> topics_with_throttled_recovery(const Facts& facts, std::int32_t id, bool is_leader) {
+  std::vector<std::string> names;
   for (const auto& [name, topic] : facts.topics) {
     for (std::size_t index = 0; index < topic.partitions.size(); ++index) {
-      if (throttles_recovery(facts, topic, index, id, is_leader)) return true;
+      if (!throttles_recovery(facts, topic, index, id, is_leader)) continue;
+      names.push_back(name);
+      break;
     }
   }
-  return false;
+  return names;
+}
+
+// The other brokers usually have rates too, which would delay the next restart.
+void add_topic_remedies(const Case& found, const std::vector<std::string>& names, Finding& finding) {
+  for (const std::string& name : names) {
+    const TopicFacts& topic = found.now.topics.at(name);
+    const auto is_moving = [](const PartitionFacts& partition) { return !partition.adding.empty(); };
+    if (finding.remedies.size() > kTopicRemediesMax || std::ranges::any_of(topic.partitions, is_moving))
+      continue;
+    std::string configs =
+        topic.leader_throttled_replicas.empty() ? "" : "leader.replication.throttled.replicas,";
+    if (!topic.follower_throttled_replicas.empty()) configs += "follower.replication.throttled.replicas,";
+    configs.pop_back();
+    finding.remedies.push_back(
+        {fmt::format("Topic {} is not being reassigned. Stop throttling it on all brokers", name),
+         found.ask(fmt::format("kafka-configs.sh --alter --topic {} --delete-config {}", name, configs))});
+  }
 }
 
 std::string limit_summary(std::int32_t id, const base::LimitDescription& limit) {
@@ -28,15 +50,17 @@ std::string limit_summary(std::int32_t id, const base::LimitDescription& limit) 
 void report_throttle(Case& found, std::int32_t id, const base::LimitDescription& limit,
                      std::string evidence) {
   const bool is_leader = limit.limit == base::Limit::kLeaderReplicationThrottle;
-  const bool is_harmful = delays_recovery(found.now, id, is_leader);
+  const std::vector<std::string> topics = topics_with_throttled_recovery(found.now, id, is_leader);
+  const bool is_harmful = !topics.empty();
   Finding& finding =
       found.add(is_harmful ? "ReplicaRecoveryThrottled" : "LimitReached",
                 is_harmful ? Severity::kWarning : Severity::kNote, broker_name(id), limit_summary(id, limit));
   finding.evidence = {std::move(evidence)};
   const BrokerFacts& broker = found.now.brokers.at(id);
   if (const std::int64_t rate = is_leader ? broker.leader_rate : broker.follower_rate; rate >= 0)
-    finding.evidence.push_back(fmt::format("The rate is {}/s", bytes_text(rate)));
+    finding.evidence.push_back(fmt::format("The throttle is {}/s", bytes_text(rate)));
   finding.remedies = {throttle_remedy(found, id, is_leader)};
+  add_topic_remedies(found, topics, finding);
 }
 
 void report_limit(Case& found, std::int32_t id, const base::LimitDescription& limit, std::string evidence) {
@@ -103,11 +127,9 @@ void check_limit_delays(Case& found) {
       const auto now = broker.gauges->limit_delay_seconds.find(std::string(limit.name));
       if (before == earlier->limit_delay_seconds.end() || now == broker.gauges->limit_delay_seconds.end())
         continue;
-      const double seconds = now->second - before->second;
-      if (seconds * 1000 < kDelayedShareMin * static_cast<double>(found.between_ms())) continue;
-      report_limit(
-          found, id, limit,
-          fmt::format("The waits added up to {:.1f} s in {}", seconds, span_text(found.between_ms())));
+      const double waiting = (now->second - before->second) * 1000 / static_cast<double>(found.between_ms());
+      if (waiting < kDelayedShareMin) continue;
+      report_limit(found, id, limit, fmt::format("On average, {:.1f} requests were waiting for it", waiting));
     }
   }
 }

@@ -61,6 +61,9 @@ TEST_F(DoctorLimits, ALeftoverThrottleIsTheCauseOfUnderReplication) {
         found[0].remedies.at(0).command,
         fmt::format("kafka-configs.sh --alter --broker {} --delete-config {}.replication.throttled.rate", id,
                     side));
+    EXPECT_EQ(found[0].remedies.at(1).command,
+              "kafka-configs.sh --alter --topic orders --delete-config "
+              "leader.replication.throttled.replicas,follower.replication.throttled.replicas");
     EXPECT_EQ(found[1].causes, std::vector<std::size_t>{0});
     EXPECT_FALSE(found[1].remedies.at(0).what.contains("Wait"));
   }

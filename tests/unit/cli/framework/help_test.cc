@@ -42,7 +42,8 @@ JSON fields (unknown values are null):
     observedGeneration, conditions[], controllerId, voters[], fencedBrokers, underReplicatedPartitions,
     underMinISRPartitions, offlinePartitions, lastFailover, rollout
   clusters[].balancing: mode, state, reason, message, lastTransitionTime, runningMoves, remainingMoves,
-    remainingBytes, estimatedSeconds, notes[]; fields that do not apply are absent
+    remainingBytes, copiedBytes, bytesPerSecond, requiredBytesPerSecond, estimatedSeconds, summary,
+    notes[]; fields that do not apply are absent
   clusters[].brokers[]: id, pod, pid, address, phase, ready, fenced, restarts, mendedSegments (repaired),
     damagedSegments (corrupt), damage[], throttled[]
   clusters[].controllers[]: id, pod, pid, phase, ready, restarts

@@ -36,15 +36,14 @@ SocketBufferShare::SocketBufferShare(std::shared_ptr<SocketBufferBudget> budget,
   }
 }
 
-std::size_t SocketBufferShare::share_among(RecentCount& sockets, bool is_counted) {
-  return budget_->bytes /
-         std::max(sockets.update(is_counted ? &member_ : nullptr, budget_->clock.now()), kSharesMin);
+std::size_t SocketBufferShare::share_among(RecentCount& sockets) {
+  return budget_->bytes / std::max(sockets.update(&member_, budget_->clock.now()), kSharesMin);
 }
 
 void SocketBufferShare::update() {
   bytes_since_update_ = 0;
   if (direction_ == Direction::kReceive) return limit_receive_buffer();
-  limit_unsent_bytes(share_among(budget_->senders, true) / kUnsentDivisor);
+  limit_unsent_bytes(share_among(budget_->senders) / kUnsentDivisor);
 }
 
 void SocketBufferShare::limit_unsent_bytes(std::size_t share) {
@@ -57,7 +56,7 @@ void SocketBufferShare::limit_receive_buffer() {
   socklen_t size = sizeof value;
   if (::getsockopt(descriptor_, SOL_SOCKET, SO_RCVBUF, &value, &size) != 0) return;
   const auto bytes = static_cast<std::size_t>(value);
-  const std::size_t both = share_among(budget_->receivers, bytes > kReceiveBytesMin);
+  const std::size_t both = share_among(budget_->receivers);
   const std::size_t share = std::clamp(both - both / kUnsentDivisor, kReceiveBytesMin, kReceiveBytesMax);
   const std::size_t tuned_bytes_max = share / kGrowthFactor;
   set_frozen(bytes > tuned_bytes_max);

@@ -21,7 +21,7 @@ namespace penstock::net {
 struct SocketBufferBudget {
   const base::Clock& clock;
   const std::size_t bytes;
-  RecentCount receivers{};  // This counts only those whose buffers have grown.
+  RecentCount receivers{};
   RecentCount senders{};
 };
 
@@ -42,7 +42,7 @@ class SocketBufferShare {
  private:
   static constexpr std::size_t kUpdateBytes = 64 << 10;
 
-  std::size_t share_among(RecentCount& sockets, bool is_counted);
+  std::size_t share_among(RecentCount& sockets);
   void update();
   void limit_unsent_bytes(std::size_t share);
   void limit_receive_buffer();

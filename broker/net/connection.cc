@@ -198,7 +198,8 @@ bool Connection::read_once() {
   read_at_.reset();
   take_frames();
   if (held_ && !read_at_) read_at_ = reactor_.now();
-  return !is_closed_ && status->bytes == space.size();
+  // Admission comes at once. Otherwise many slow requests could fill the memory with their first blocks.
+  return !is_closed_ && (status->bytes == space.size() || (limits_.memory && in_.needs_admission()));
 }
 
 bool Connection::has_memory_to_read() {

@@ -44,7 +44,7 @@ class SlowClients(penstock.BrokerTest):
         request = produce(bytes(20_000_000))
         clients = [self.connect() for _ in range(120)]
         for client in clients:
-            client.send(request[:140_000])
+            client.send(request[:20_000])
         penstock.wait_until(lambda: self.waiting() > 0, 60, "requests wait for memory")
         for _ in range(5):
             self.assertEqual(error_of(healthy.ask(BATCH)), 0)

@@ -217,8 +217,10 @@ class Fetch {
     image_ = context_.services.images->current();
     if (implicit_ != nullptr) begin_implicit_session();
     if (implicit_ == nullptr) {
+      // Only an incremental fetch has idle partitions.
+      FetchConditions current = request_.session_epoch > 0 ? conditions() : FetchConditions{};
       session_ = co_await sessions.begin(here_, std::move(request_), context_.api_version, context_.principal,
-                                         conditions());
+                                         std::move(current));
     }
     session_.is_follower = context_.is_of_follower;  // Saying so is not enough to push out others' sessions.
     const std::size_t cost = session_.partition_count * kFetchedPartitionCostBytes;

@@ -96,11 +96,9 @@ bool IsrState::has_follower(NodeId id) const {
 
 bool IsrState::on_follower_fetch(const FollowerFetch& fetch, Offset leader_end_offset, base::MonoTime now,
                                  bool is_throttled) {
-  // This may be a late fetch of an abandoned session. The current session then has to repeat its position.
-  for (Follower& follower : followers_) {
-    if (follower.id == fetch.node) follower.interrupt_idle();
-  }
   const auto known = std::ranges::find(followers_, fetch.node, &Follower::id);
+  // This may be a late fetch of an abandoned session. The current session then has to repeat its position.
+  if (known != followers_.end()) known->interrupt_idle();
   if (known == followers_.end()) return false;
   Follower& follower = *known;
   if (fetch.epoch < follower.epoch) return false;
@@ -214,6 +212,12 @@ std::optional<std::vector<IsrMember>> IsrState::shrink(NodeId self, Offset leade
   }
   if (isr.size() == isr_.size()) return std::nullopt;
   return propose(isr, peers);
+}
+
+bool IsrState::may_shrink_later(Offset leader_end_offset) const {
+  return std::ranges::any_of(followers_, [&](const Follower& follower) {
+    return follower.is_in_sync && follower.end_offset != leader_end_offset;
+  });
 }
 
 std::vector<IsrMember> IsrState::propose(const std::vector<NodeId>& isr, const Peers* peers) {

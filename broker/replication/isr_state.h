@@ -77,6 +77,8 @@ class IsrState {
   std::optional<std::vector<IsrMember>> shrink(kafka::NodeId self, kafka::Offset leader_end_offset,
                                                base::MonoTime now, base::Duration lag_max,
                                                const Peers* peers);
+  // Returns whether time alone can make shrink() remove a follower. One at the log end stays, as in Kafka.
+  bool may_shrink_later(kafka::Offset leader_end_offset) const;
   bool is_change_under_way() const { return proposed_.has_value(); }
   // Not decided yet.
   const std::optional<std::vector<IsrMember>>& proposed() const { return proposed_; }

@@ -94,13 +94,9 @@ bool remove_deleted_files(PartitionSet& set) {
   return true;
 }
 
-// A follower at the log end stays in the ISR however long it is silent, as in Kafka.
 bool is_fully_replicated(const Partition& partition) {
-  const IsrState& state = partition.isr_state();
   const kafka::Offset end = partition.log_end_offset();
-  return partition.high_watermark() == end && std::ranges::all_of(state.isr(), [&](kafka::NodeId id) {
-           return id == partition.leader() || state.end_offset_of(id) == end;
-         });
+  return partition.high_watermark() == end && !partition.isr_state().may_shrink_later(end);
 }
 
 // This also starts any disk work that a change has left behind, and retries an unsaved truncation.

@@ -57,6 +57,8 @@ aio::Task<> raise_log_starts(const BrokerContext& context, const std::string& ow
                                 : partition->delete_records(kafka::Offset(*raising[i]->step.log_start)).error;
       });
   // One call writes the checkpoints of all reactors. Deleted records could otherwise return after a crash.
+  // A failure is not an error of these writes: the ReplicaManager logs it and retries at the next checkpoint,
+  // and after a crash, the source's next response raises the log start again.
   replication::PartitionSet& set = context.replicas.set_of(keys.front());
   std::ignore = co_await aio::call_on(context.reactor, set.reactor(), [&set] { return set.save_offsets(); });
 }

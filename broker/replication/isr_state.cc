@@ -286,6 +286,10 @@ void IsrState::set_successor(NodeId id, base::MonoTime until) {
   if (known != followers_.end()) known->successor_until = until;
 }
 
+void IsrState::keep_successors(const IsrState& previous) {
+  for (const Follower& follower : previous.followers_) set_successor(follower.id, follower.successor_until);
+}
+
 Offset IsrState::end_offset_of(NodeId id) const {
   const auto known = std::ranges::find(followers_, id, &Follower::id);
   return known == followers_.end() ? kafka::kNoOffset : known->end_offset;

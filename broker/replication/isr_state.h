@@ -104,6 +104,8 @@ class IsrState {
                                        base::MonoTime now) const;
   // Notes that the controller may elect this follower until that time.
   void set_successor(kafka::NodeId id, base::MonoTime until);
+  // Continues the handovers of this leader's previous epoch.
+  void keep_successors(const IsrState& previous);
   // Returns the offset up to which the follower has the log, or kNoOffset.
   kafka::Offset end_offset_of(kafka::NodeId id) const;
   // Returns when an in-sync follower last fetched, or nullopt if there is none.

@@ -72,12 +72,16 @@ void Partition::become_leader(const LocalReplica& replica, base::MonoTime now) {
   partition_epoch_ = replica.partition_epoch;
   leader_ = self_;
   if (is_new_epoch) {
+    // A reassignment can raise the epoch during a handover. Another broker may have led in a skipped epoch.
+    const bool has_kept_leading =
+        role_ == Role::kLeader && replica.leader_epoch.value() - 1 == leader_epoch_.value();
     leader_epoch_ = replica.leader_epoch;
     epoch_start_offset_ = log_->log_end_offset();
-    acknowledged_end_ = epoch_start_offset_;
+    if (!has_kept_leading) acknowledged_end_ = epoch_start_offset_;
     log_->assign_epoch_start(leader_epoch_);
     if (!flush_gate_) flush_gate_ = inherited_flush_gate(*log_);
-    isr_ = IsrState(self_, replica, now);
+    const IsrState previous = std::exchange(isr_, IsrState(self_, replica, now));
+    if (has_kept_leading) isr_.keep_successors(previous);
     isr_proposal_.reset();
     isr_growth_at_ = now;
     const bool was_leader = std::exchange(role_, Role::kLeader) == Role::kLeader;

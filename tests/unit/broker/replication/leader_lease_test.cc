@@ -163,6 +163,28 @@ TEST_F(LeaseTest, AHandoverIncludesTheRecordsOfEarlierLeaders) {
   EXPECT_TRUE(hand_over(2));
 }
 
+TEST_F(LeaseTest, AHandoverContinuesInTheNextEpochOfTheSameLeader) {
+  EXPECT_EQ(produce(), ErrorCode::kNone);
+  EXPECT_FALSE(hand_over());
+  EXPECT_EQ(produce(), std::nullopt);
+  lead({1, 2, 3}, 2);
+  EXPECT_EQ(response(), ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(produce(), std::nullopt);
+  EXPECT_FALSE(hand_over(2));
+  fetch(2, 1);
+  EXPECT_TRUE(hand_over(2)) << "Only the first record was acknowledged.";
+}
+
+TEST_F(LeaseTest, AHandoverAfterASkippedEpochWaitsForTheWholeLog) {
+  EXPECT_TRUE(hand_over());
+  EXPECT_EQ(produce(), std::nullopt);
+  lead({1, 2, 3}, 3);
+  EXPECT_EQ(response(), ErrorCode::kNotLeaderOrFollower);
+  EXPECT_FALSE(hand_over(3));
+  fetch(2, 1);
+  EXPECT_TRUE(hand_over(3));
+}
+
 TEST_F(LeaseTest, ForcedAcksWaitForTheCommitAndNeedMinIsr) {
   partition().set_config({.min_insync_replicas = 3, .is_acks_all_forced = true});
   EXPECT_EQ(produce(), std::nullopt);

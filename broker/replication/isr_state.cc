@@ -97,10 +97,10 @@ bool IsrState::has_follower(NodeId id) const {
 bool IsrState::on_follower_fetch(const FollowerFetch& fetch, Offset leader_end_offset, base::MonoTime now,
                                  bool is_throttled) {
   const auto known = std::ranges::find(followers_, fetch.node, &Follower::id);
-  // This may be a late fetch of an abandoned session. The current session then has to repeat its position.
-  if (known != followers_.end()) known->interrupt_idle();
   if (known == followers_.end()) return false;
   Follower& follower = *known;
+  // This may be a late fetch of an abandoned session. The current session then has to repeat its position.
+  follower.interrupt_idle();
   if (fetch.epoch < follower.epoch) return false;
   if (fetch.offset >= leader_end_offset) {
     follower.caught_up_at = now;

@@ -281,9 +281,13 @@ void Partition::end_flush(const storage::FlushJob& job, const base::Result<>& ou
 }
 
 void Partition::want_flush_if_due(std::int64_t wall_ms) {
-  // What is visible stays so; only appends from here on wait.
-  if (role_ == Role::kLeader && !flush_gate_ && log_->is_flush_due(wall_ms)) {
+  if (flush_gate_ || !log_->is_flush_due(wall_ms)) return;
+  if (role_ == Role::kLeader) {
+    // What is visible stays so; only appends from here on wait.
     flush_gate_ = log_->log_end_offset();
+  } else if (!idle_flush_ && !is_flushing_) {
+    // A follower has already acknowledged these records, so it keeps fetching.
+    idle_flush_ = storage::Log::RestartPoint::kWhenDue;
   }
 }
 

@@ -77,7 +77,6 @@ void expire_producers(Partition& partition, PartitionSet& set) {
 void flush_if_due(Partition& partition, PartitionSet& set) {
   const storage::Log& stored = std::as_const(partition).log();
   const std::int64_t wall_ms = set.reactor().wall_ms();
-  if (partition.role() != Role::kLeader) return partition.mark_swept(Sweep::kFlush);
   if (stored.is_flush_due(wall_ms)) {
     partition.want_flush_if_due(wall_ms);
     set.start_background_work(partition);

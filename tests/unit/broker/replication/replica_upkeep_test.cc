@@ -126,6 +126,23 @@ TEST_F(ReplicaUpkeepTest, TheFlushSchedulerSkipsAQuietPartitionOnlyWhileNoFlushC
   EXPECT_TRUE(manager_->set(0).keys(Sweep::kFlush).empty());
 }
 
+TEST_F(ReplicaUpkeepTest, TheFlushSchedulerFlushesAQuietFollower) {
+  stop();
+  ASSERT_TRUE(config_.load({{"log.flush.scheduler.interval.ms", "100"}}));
+  start();
+  host(1, 1);
+  EXPECT_TRUE(run(manager_->append_and_commit(home_, key_of(0), batch_of(2), seconds(1))).is_ok());
+  const Partition& partition = host(2, 2);
+
+  LocalChanges changes;
+  changes.configured.push_back({key_of(0).topic_id, {.log = {.flush_ms = 5000}, .partition = {}}});
+  run(finish(manager_->apply(home_, std::move(changes))));
+  EXPECT_EQ(partition.log().recovery_point(), Offset(0));
+  scheduler_.run_for(seconds(7));
+  EXPECT_EQ(partition.log().recovery_point(), Offset(2));
+  EXPECT_TRUE(manager_->set(0).keys(Sweep::kFlush).empty());
+}
+
 TEST_F(ReplicaUpkeepTest, ADamagedBatchInAnOldSegmentTakesNothingOffline) {
   const storage::LogConfig log{.segment_bytes = 200, .retention_ms = 1'000'000};
   host(1, 1, log);

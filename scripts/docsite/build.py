@@ -57,6 +57,22 @@ def with_lists_apart(text):
     return "\n".join(lines)
 
 
+def with_items_indented(text: str) -> str:
+    """Python-Markdown ends a list at a block that is indented by less than four spaces, and then restarts its numbers."""
+    lines: list[str] = []
+    padding, is_code, has_blocks = "", False, False
+    for line in text.split("\n"):
+        is_code ^= line.lstrip().startswith("```")
+        if line and not line.startswith(" "):
+            item = None if is_code else ITEM.match(line)
+            if item and lines and lines[-1].startswith(" ") and has_blocks:
+                lines.append("")
+            padding, has_blocks = " " * (4 - len(item[0])) if item else "", False
+        has_blocks |= not line
+        lines.append(padding + line if line.startswith(" ") else line)
+    return "\n".join(lines)
+
+
 def html_name(name):
     folder, file = posixpath.split(name)
     return posixpath.join(folder, "index.html" if file == navigation.INDEX else file.removesuffix(".md") + ".html")
@@ -86,7 +102,8 @@ def build(source, programs, output):
     problems = [f"{called} --help fails or prints nothing" for called, text in helps.items() if not text]
     problems += [f"docs/{name}: this name is reserved for a generated page" for name in made.keys() & written.keys()]
     problems += checks.of_sentences(written, helps)
-    pages = {name: with_lists_apart(with_site_links(text, origins[name], name, source, problems)) for name, text in written.items()}
+    pages = {name: with_items_indented(with_lists_apart(with_site_links(text, origins[name], name, source, problems)))
+             for name, text in written.items()}
     failure = run_mkdocs(source, {**pages, **made}, navigation.navigation({**written, **made}), output)
     names = {html_name(name): origins.get(name, name) for name in [*pages, *made]}
     return len(names), problems + (failure or checks.of_site(output, names))

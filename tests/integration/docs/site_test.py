@@ -32,6 +32,8 @@ class SiteTest(unittest.TestCase):
         print(run([ROOT / "scripts/docs", "--output", self.site], timeout=240).stdout)
         self.assertIn("minInSyncReplicas", (self.site / "reference/kafkatopic.html").read_text())
         self.assertIn('id="penstock-status"', (self.site / "reference/commands.html").read_text())
+        steps = (self.site / "security/index.html").read_text().partition("<ol>")[2].partition("</ol>")[0]
+        self.assertIn("Test the new listener", steps, "A code block must not end a numbered list.")
         tools = (self.site / "reference/kafka-tools.html").read_text()
         for tool in BIN.glob("kafka-*.sh"):
             self.assertIn(f'id="{tool.stem}"', tools)

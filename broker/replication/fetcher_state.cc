@@ -264,11 +264,12 @@ void FetcherState::take(const PartitionKey& key, const Answer& answer, std::opti
   Followed& followed = known->second;
   Partition* partition = follower(key, followed);
   if (partition == nullptr) return;
-  // A reassignment can raise the epoch without changing the leader. The records in flight are then appended
-  // as if they had arrived before the metadata, and the next fetch checks for divergence. Fetching them again
-  // on a full link could outlast a leader handover.
-  const bool has_records = answer.error_code == 0 && !data_of(answer).records.empty();
-  const kafka::LeaderEpoch oldest_epoch = has_records ? followed.first_epoch : followed.epoch;
+  // A reassignment can raise the epoch without changing the leader. The data in flight is then applied as if
+  // it had arrived before the metadata, and the next fetch checks for divergence. Fetching records again on a
+  // full link could outlast a leader handover, and a session reports a new offset only once.
+  const bool is_diverging = answer.diverging_epoch.epoch >= 0 || answer.diverging_epoch.end_offset >= 0;
+  const bool has_data = answer.error_code == 0 && !is_diverging;
+  const kafka::LeaderEpoch oldest_epoch = has_data ? followed.first_epoch : followed.epoch;
   if (asked->partition.current_leader_epoch < oldest_epoch.value()) return;
   if (from.value_or(Offset(asked->partition.fetch_offset)) != followed.position(*partition).fetch_offset)
     return;
@@ -278,7 +279,7 @@ void FetcherState::take(const PartitionKey& key, const Answer& answer, std::opti
     return take_refetched(*partition, followed, answer, {.monotonic = now, .wall_ms = wall_ms});
   switch (const auto error = static_cast<ErrorCode>(answer.error_code)) {
     case ErrorCode::kNone:
-      if (answer.diverging_epoch.epoch >= 0 || answer.diverging_epoch.end_offset >= 0) {
+      if (is_diverging) {
         truncate(*partition, followed, answer, now);
       } else {
         take_records(*partition, followed, answer, now, wall_ms);

@@ -232,6 +232,23 @@ TEST_F(FetcherStateTest, NewEpochsOfTheSameLeaderKeepRecordsInFlightButNotErrors
   EXPECT_EQ(next.current_leader_epoch, 5);
 }
 
+TEST_F(FetcherStateTest, ANewEpochOfTheSameLeaderKeepsOffsetsInFlightButNotADivergence) {
+  ask();
+  respond({records_for(0, 0, 3), records_for(1, 0, 3)});
+  ask();
+  follow(0, 4);
+  follow(1, 4);
+  FetchResponse::PartitionData offsets = answer_for(0);
+  offsets.high_watermark = 3;
+  offsets.log_start_offset = 2;
+  FetchResponse::PartitionData diverging = answer_for(1);
+  diverging.diverging_epoch = {.epoch = 2, .end_offset = 0};
+  respond({offsets, diverging});
+  EXPECT_EQ(partition(0).log().high_watermark(), Offset(3));
+  EXPECT_EQ(partition(0).log_start_offset(), Offset(2));
+  EXPECT_EQ(partition(1).log_end_offset(), Offset(3));
+}
+
 TEST_F(FetcherStateTest, AnswersOfAnotherTimeAreDropped) {
   ask();
   state_.remove(key_of(0));

@@ -9,14 +9,22 @@ using kafka::FetchResponse;
 
 ImplicitSession::~ImplicitSession() {
   clear();
-  slots_->resize(reserved_, 0);
+  shrink_to(0);
 }
 
 void ImplicitSession::clear() {
   entries_.clear();
+  rows_.clear();
+  free_spare_memory();
   if (!idle_) return;
   aio::Reactor& home = idle_->changes().home();
   home.post([idle = std::exchange(idle_, nullptr)] { idle->close(); });
+}
+
+void ImplicitSession::free_spare_memory() {
+  entries_.rehash(0);
+  rows_.shrink_to_fit();
+  targets_ = std::vector<Entry*>();
 }
 
 bool ImplicitSession::reserve(std::size_t partitions) {
@@ -29,14 +37,28 @@ bool ImplicitSession::reserve(std::size_t partitions) {
   return true;
 }
 
+void ImplicitSession::shrink_to(std::size_t partitions) {
+  slots_->resize(std::exchange(reserved_, partitions), partitions);
+}
+
+std::size_t ImplicitSession::recent_slots(base::MonoTime now) {
+  if (now < period_end_) return reserved_;
+  period_end_ = now + kShrinkPeriod;
+  return std::min(reserved_, std::exchange(period_rows_max_, 0));
+}
+
 std::optional<FetchContext> ImplicitSession::begin(const FetchRequest& request, bool has_topic_ids,
                                                    const metadata::MetadataImage& image,
                                                    FetchConditions conditions, aio::Reactor& here) {
   FetchContext context{.has_topic_ids = has_topic_ids};
   for (const FetchRequest::FetchTopic& topic : request.topics)
     context.partition_count += topic.partitions.size();
-  const std::size_t reserved_before = reserved_;
-  if (!reserve(context.partition_count)) return std::nullopt;
+  const std::size_t recent = recent_slots(here.now());
+  if (!reserve(context.partition_count)) {
+    clear();
+    shrink_to(0);
+    return std::nullopt;
+  }
   // The watches report to one reactor, but a connection or its fetches can move.
   if (conditions != conditions_ || (idle_ && &idle_->changes().home() != &here)) {
     conditions_ = std::move(conditions);
@@ -44,8 +66,8 @@ std::optional<FetchContext> ImplicitSession::begin(const FetchRequest& request, 
   }
   const bool is_matched = match(request, has_topic_ids, image);
   // Unknown or repeated partitions must not keep the slots that other connections need.
-  const std::size_t needed = std::max(reserved_before, rows_.size());
-  slots_->resize(std::exchange(reserved_, needed), needed);
+  shrink_to(std::max(recent, rows_.size()));
+  period_rows_max_ = std::max(period_rows_max_, rows_.size());
   evict();
   if (!is_matched) return std::nullopt;
   wake();
@@ -99,6 +121,7 @@ void ImplicitSession::evict() {
     if (idle_) idle_->forget(entry.first);
     return true;
   });
+  free_spare_memory();
 }
 
 std::vector<ImplicitSession::Entry*> ImplicitSession::wake() {

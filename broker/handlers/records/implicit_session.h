@@ -3,7 +3,7 @@
 //
 // Lifetime: shared by the connection and the fetch that uses it. It is destroyed before the reactors stop.
 // Threads:  acquire() and release() on the connection's reactor. In between, it belongs to that one fetch.
-// Bounds:   as many partitions as its largest request had, which count against the broker's `slots`.
+// Bounds:   as many partitions as its largest recent request had, which count against the broker's `slots`.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +20,9 @@ namespace penstock::handlers {
 
 class ImplicitSession {
  public:
+  // The first request after each such period frees the slots that no request in the period needed.
+  static constexpr base::Duration kShrinkPeriod = base::seconds(120);
+
   explicit ImplicitSession(std::shared_ptr<SessionSlots> slots) : slots_(std::move(slots)) {}
   ~ImplicitSession();
   ImplicitSession(const ImplicitSession&) = delete;
@@ -56,15 +59,21 @@ class ImplicitSession {
   };
 
   bool reserve(std::size_t partitions);
+  void shrink_to(std::size_t partitions);
+  // Returns how many of the reserved slots earlier requests still justify.
+  std::size_t recent_slots(base::MonoTime now);
   bool match(const kafka::FetchRequest& request, bool has_topic_ids, const metadata::MetadataImage& image);
   void evict();
   // Returns the idle partitions that have changed, which are no longer idle.
   std::vector<Entry*> wake();
   void add_target(const kafka::FetchRequest& request, Entry& entry, FetchContext& context);
   void clear();
+  void free_spare_memory();
 
   const std::shared_ptr<SessionSlots> slots_;
   std::size_t reserved_ = 0;
+  std::size_t period_rows_max_ = 0;
+  base::MonoTime period_end_{};
   bool is_acquired_ = false;
   std::uint64_t round_ = 0;
   FetchConditions conditions_;

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/handlers/records/implicit_session.h"
 #include "broker/handlers/records/refresh_prompts.h"
 #include "broker/handlers/records/topic_tally.h"
 #include "tests/unit/broker/handlers/data_path.h"
@@ -567,6 +568,25 @@ TEST_P(ImplicitSessionTest, UnknownPartitionsKeepNoSlots) {
   SessionSlots& slots = *services_.fetch_sessions->implicit_slots();
   EXPECT_TRUE(slots.resize(0, FetchSessions::kPartitionsMax - kPartitions));
   EXPECT_FALSE(slots.resize(0, 1));
+}
+
+TEST_P(ImplicitSessionTest, AConsumerThatLostPartitionsFreesTheirSlots) {
+  all_ = {{0, 0}, {1, 0}};
+  for (int period = 0; period < 2; ++period) {
+    scheduler_.run_for(ImplicitSession::kShrinkPeriod);
+    EXPECT_EQ(reads_of_fetch(), 0);
+  }
+  SessionSlots& slots = *services_.fetch_sessions->implicit_slots();
+  EXPECT_TRUE(slots.resize(0, FetchSessions::kPartitionsMax - 2));
+  EXPECT_FALSE(slots.resize(0, 1));
+}
+
+TEST_P(ImplicitSessionTest, ASessionThatCannotGrowFreesItsSlots) {
+  SessionSlots& slots = *services_.fetch_sessions->implicit_slots();
+  EXPECT_TRUE(slots.resize(0, FetchSessions::kPartitionsMax - kPartitions));
+  all_[kPartitions] = 0;
+  fetch(all_);
+  EXPECT_TRUE(slots.resize(0, kPartitions));
 }
 
 TEST_P(ImplicitSessionTest, ADisconnectFreesItsSlotsAndWithoutSlotsEverythingIsRead) {

@@ -11,6 +11,7 @@ Counting system calls needs perf and root. The clients come from PENSTOCK_BIN, a
 """
 import argparse
 import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -101,7 +102,8 @@ def measure_cluster(options: argparse.Namespace, system: str, programs: pathlib.
                 os.sync()
             progress(f"the topics of shape {shape} are ready")
             for case in (Case(system, reactors, consumer, shape) for consumer in options.consumers):
-                sample = measure_case(options, cluster, case)
+                measure = functools.partial(measure_case, options, cluster, case)
+                sample = measure() if options.quick else shape_window.repeat_while_disturbed(measure)
                 samples.setdefault(case, []).append(sample)
                 progress(f"{' '.join(map(str, case))}: " + ", ".join(f"{key} {stats.number(value)}" for key, value in sample.items()))
 

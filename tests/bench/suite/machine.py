@@ -47,6 +47,11 @@ def busy_seconds() -> float:
     return time.monotonic() * CORES - (int(idle) + int(waiting)) / TICKS_PER_SECOND
 
 
+def stolen_seconds() -> float:
+    """Returns a counter of the time that a hypervisor kept runnable cores waiting."""
+    return int(pathlib.Path("/proc/stat").read_text().split()[8]) / TICKS_PER_SECOND
+
+
 def memory_mb(pid: int) -> float:
     """Returns the anonymous resident memory in millions of bytes."""
     return int(re.findall(r"RssAnon:\s+(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())[0]) * 1024 / 1e6

@@ -14,6 +14,8 @@ FIGURES = {CPU: "CPU µs per record", "wakeups_per_record": "Wake-ups per record
            "rss_mb": "Largest broker's RSS MB", "p99_ms": "End-to-end p99 ms"}
 # A backlog is served in larger batches, which understates the cost of a record.
 OVERLOADED_P99_MS = 1000
+# While a hypervisor takes the cores away for other guests, a record can cost half as much again.
+STOLEN_CORES_MAX = 0.04
 SYSTEM_TITLES = {PENSTOCK: "Penstock", PREVIOUS: "The previous build", KAFKA: "Kafka"}
 
 
@@ -25,6 +27,10 @@ class Case(typing.NamedTuple):
 
 
 Samples = dict[Case, list[Sample]]  # A case has one sample for each round.
+
+
+def is_disturbed(sample: Sample) -> bool:
+    return sample["stolen_cores"] > STOLEN_CORES_MAX
 
 
 def medians(rounds: list[Sample]) -> Sample:
@@ -54,7 +60,8 @@ def cells(samples: Samples, case: Case) -> dict[str, str]:
     figures = medians(samples[case])
     is_cold = any(sample.get("is_warm") is False for sample in samples[case])
     is_overloaded = any(sample["p99_ms"] > OVERLOADED_P99_MS for sample in samples[case])
-    note = " (overloaded)" if is_overloaded else " (still warming up)" if is_cold else ""
+    notes = {" (overloaded)": is_overloaded, " (still warming up)": is_cold, " (disturbed)": any(map(is_disturbed, samples[case]))}
+    note = next((text for text, applies in notes.items() if applies), "")
     return {"The same traffic on": SHAPES[case.shape].title + note,
             **{label: number(figures[key]) for key, label in FIGURES.items() if key in figures},
             **{f"CPU relative to {bases[name]}": f"{ratio:.2f}" for name, ratio in cpu_ratios(samples, case).items()}}

@@ -7,18 +7,20 @@ import shutil
 import subprocess
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 import penstock
 
 from . import BenchError, Sample, machine, stats
 from .session import progress
 from .shape_cluster import ShapeCluster
+from .shape_report import is_disturbed
 from .shape_traffic import Traffic
 
 COUNT_SYSTEM_CALLS = ("perf", "stat", "-x", ",", "-e", "raw_syscalls:sys_enter")
 SYSTEM_CALL_MS = 1000
 KAFKA_WINDOW_SECONDS = 15
+ATTEMPTS_MAX = 4
 
 
 def cpu_seconds(pids: Sequence[int]) -> float:
@@ -66,7 +68,7 @@ def warm_up_kafka(pids: Sequence[int], seconds_max: float) -> bool:
 def measure(cluster: ShapeCluster, traffic: Traffic, seconds: float, wrapper: Sequence[str], counts_system_calls: bool) -> Sample:
     """Finishes the traffic. Metrics scrapes and system call tracing cost the brokers CPU time, so both stay outside the window."""
     def counters() -> list[float]:
-        return [cpu_seconds(cluster.pids), cpu_seconds(traffic.pids), machine.busy_seconds()]
+        return [cpu_seconds(cluster.pids), cpu_seconds(traffic.pids), machine.busy_seconds(), machine.stolen_seconds()]
 
     requests, scraped = cluster.request_counts(), time.monotonic()
     wakeups = wakeups_by_thread(cluster.pids)
@@ -85,10 +87,19 @@ def measure(cluster: ShapeCluster, traffic: Traffic, seconds: float, wrapper: Se
     if not (records := len(latencies)):
         raise BenchError("No record was sent during the window. Raise --seconds or --rate.")
     elapsed = (end_ns - begin_ns) / 1e9
-    brokers, clients, busy = (end - begin for begin, end in zip(before, after))
+    brokers, clients, busy, stolen = (end - begin for begin, end in zip(before, after))
     if system_calls is not None:
         sample["system_calls_per_record"] = system_calls * elapsed / records
     return {"cpu_us_per_record": brokers / records * 1e6, "wakeups_per_record": woken / records, **sample,
             **{f"p{rank}_ms": latencies[math.ceil(records * rank / 100) - 1] / 1e6 for rank in (50, 99)},
             "records": records, "seconds": elapsed, "client_cores": clients / elapsed,
-            "other_cores": max(busy - brokers - clients, 0) / elapsed}
+            "other_cores": max(busy - brokers - clients, 0) / elapsed, "stolen_cores": stolen / elapsed}
+
+
+def repeat_while_disturbed(run: Callable[[], Sample]) -> Sample:
+    """Returns the first sample that the hypervisor did not disturb, or else the least disturbed one. It never selects by the result."""
+    samples = [run()]
+    while is_disturbed(samples[-1]) and len(samples) < ATTEMPTS_MAX:
+        progress(f"repeating the window, because the hypervisor took {samples[-1]['stolen_cores']:.2f} cores")
+        samples.append(run())
+    return min(samples, key=lambda sample: sample["stolen_cores"])

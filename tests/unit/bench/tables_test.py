@@ -12,7 +12,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
 import groups
 import many_connectors
 import many_topics
-from suite import outage_rows, report, script_tables
+from suite import outage_rows, report, script_tables, shape_report, shape_window
 from suite.rows import ROWS
 
 
@@ -24,6 +24,17 @@ class TablesTest(unittest.TestCase):
                          [["A leader freezes", "Penstock", "Kafka"], ["Default producer: longest wait", "2.4 s", "61.0 s"],
                           ["`acks=1` producer: acknowledged records lost", "0 of 1,248", "2,393 of 8,088"],
                           ["`acks=1` producer: duration of the loss", "", "80.7 s"]])
+
+    def test_a_disturbed_window_is_repeated_and_marked_if_it_stays_disturbed(self):
+        def first_cell(stolen_cores, expected_cost):
+            runs = iter({"cpu_us_per_record": cost, "p99_ms": 6, "stolen_cores": cores} for cost, cores in enumerate(stolen_cores, 1))
+            with contextlib.redirect_stderr(io.StringIO()):
+                sample = shape_window.repeat_while_disturbed(lambda: next(runs))
+            self.assertEqual(sample["cpu_us_per_record"], expected_cost)
+            return script_tables.table_cells(shape_report.markdown({shape_report.Case("penstock", 2, "java", "wide"): [sample]}))[1][0]
+
+        self.assertEqual(first_cell([0.3, 0.02, 0], expected_cost=2), "300 partitions")
+        self.assertEqual(first_cell([0.3, 0.4, 0.2, 0.5, 0], expected_cost=3), "300 partitions (disturbed)")
 
     def test_a_gray_failure_has_one_figure_in_each_cell(self):
         output = "| Fault | Node | New leader | java |\n|---|---|---|---|\n| slow | controller | None | 1.2, 4.9, 44.8 |"

@@ -8,9 +8,7 @@ from typing import Any
 from . import BenchError, Sample
 
 REPLICAS = 3
-RECORDS_PER_SECOND = 500
 CARRIED_SHARE_MIN = 0.98
-LAG_RECORDS_MAX = RECORDS_PER_SECOND
 RETENTION_BYTES, SEGMENT_BYTES = 8 << 20, 4 << 20
 # A replica also holds the segment that is being written, and what arrives between two retention checks.
 REPLICA_BYTES_MAX = RETENTION_BYTES + 3 * SEGMENT_BYTES
@@ -21,6 +19,7 @@ DRAINED = re.compile(r"Completed backlog draining in ([\d.E-]+) s")
 @dataclasses.dataclass(frozen=True)
 class OmbWorkload:
     title: str
+    records_per_second: int = 250
     partitions: int = 12
     producers: int = 4
     record_bytes: int = 1024
@@ -33,7 +32,7 @@ class OmbWorkload:
 
     def definition(self) -> dict[str, object]:
         return {"name": self.title, "topics": 1, "partitionsPerTopic": self.partitions, "producersPerTopic": self.producers,
-                "subscriptionsPerTopic": 1, "consumerPerSubscription": 4, "producerRate": RECORDS_PER_SECOND,
+                "subscriptionsPerTopic": 1, "consumerPerSubscription": 4, "producerRate": self.records_per_second,
                 "keyDistributor": "KEY_ROUND_ROBIN" if self.has_keys else "NO_KEY", "messageSize": self.record_bytes,
                 "useRandomizedPayloads": True, "randomBytesRatio": 1, "randomizedPayloadPoolSize": 100,
                 "consumerBacklogSizeGB": self.backlog_gib, "warmupDurationMinutes": self.warmup_minutes,
@@ -49,10 +48,11 @@ class OmbWorkload:
 
 WORKLOADS = {
     "keyed": OmbWorkload("Keyed records on 100 partitions", partitions=100, producers=8, has_keys=True),
+    "keyed-500": OmbWorkload("The same at twice the rate", records_per_second=500, partitions=100, producers=8, has_keys=True),
     "producers": OmbWorkload("50 producers", producers=50),
-    "backlog": OmbWorkload("A backlog of 1 GiB drained under load", record_bytes=32 << 10, backlog_gib=1),
+    "backlog": OmbWorkload("A backlog of 1 GiB drained under load", record_bytes=64 << 10, backlog_gib=1),
     # Keys fill the partitions evenly, so that all of them reach the limit during the warm-up.
-    "retention": OmbWorkload("Ten minutes at the retention limit", record_bytes=8 << 10, has_keys=True, has_retention=True, minutes=10),
+    "retention": OmbWorkload("Ten minutes at the retention limit", record_bytes=16 << 10, has_keys=True, has_retention=True, minutes=10),
 }
 
 
@@ -61,9 +61,9 @@ def parse_result(workload: OmbWorkload, result: dict[str, Any], log: str) -> Sam
     if any(result["publishErrorRate"]):
         raise BenchError("The producers reported errors.")
     # The first period also counts the records that were sent while the tool summarized its warm-up.
-    if (rate := statistics.mean(result["publishRate"][1:])) < CARRIED_SHARE_MIN * RECORDS_PER_SECOND:
-        raise BenchError(f"The producers reached only {rate:.0f} of {RECORDS_PER_SECOND} records per second.")
-    if (lag := result["backlog"][-1]) > LAG_RECORDS_MAX:
+    if (rate := statistics.mean(result["publishRate"][1:])) < CARRIED_SHARE_MIN * workload.records_per_second:
+        raise BenchError(f"The producers reached only {rate:.0f} of {workload.records_per_second} records per second.")
+    if (lag := result["backlog"][-1]) > workload.records_per_second:
         raise BenchError(f"The consumers ended with a lag of {lag:,} records.")
     sample = {"records_per_second": rate, "publish_p99_ms": result["aggregatedPublishLatency99pct"]}
     if not workload.backlog_gib:

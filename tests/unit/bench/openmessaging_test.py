@@ -12,7 +12,7 @@ from suite import BenchError
 from suite.omb_workloads import REPLICA_BYTES_MAX, WORKLOADS, ReplicaFiles, check_retention, parse_result, replica_files
 from suite.results import RowResult
 
-RESULT = {"publishRate": [700, 499, 501], "backlog": [9000, 2], "publishErrorRate": [0, 0], "aggregatedPublishLatency99pct": 4.5,
+RESULT = {"publishRate": [700, 249, 251], "backlog": [9000, 2], "publishErrorRate": [0, 0], "aggregatedPublishLatency99pct": 4.5,
           "aggregatedEndToEndLatency99pct": 6}
 
 
@@ -23,12 +23,12 @@ class ResultTest(unittest.TestCase):
                          ["|  | Publish p99 in ms | 4.50 |", "|  | End-to-end p99 in ms | 6.00 |"])
 
     def test_a_rate_that_was_not_carried_fails(self):
-        for key, message in ("publishRate", "producers reached only 480"), ("backlog", "lag of 510"), ("publishErrorRate", "errors"):
-            self.assertRaisesRegex(BenchError, message, parse_result, WORKLOADS["keyed"], RESULT | {key: [700, 450, 510]}, "")
+        for key, message in ("publishRate", "producers reached only 240"), ("backlog", "lag of 260"), ("publishErrorRate", "errors"):
+            self.assertRaisesRegex(BenchError, message, parse_result, WORKLOADS["keyed"], RESULT | {key: [700, 220, 260]}, "")
 
     def test_a_backlog_must_be_drained(self):
         sample = parse_result(WORKLOADS["backlog"], RESULT, "INFO --- Completed backlog draining in 3.25 s ---\n")
-        self.assertEqual(sample, {"records_per_second": 500, "publish_p99_ms": 4.5, "drain_seconds": 3.25})
+        self.assertEqual(sample, {"records_per_second": 250, "publish_p99_ms": 4.5, "drain_seconds": 3.25})
         self.assertRaisesRegex(BenchError, "drained", parse_result, WORKLOADS["backlog"], RESULT, "Completed backlog build in 66.0 s")
 
     def test_a_renamed_segment_is_not_deleted_yet(self):

@@ -4128,7 +4128,7 @@ spec:
                 description: Name of the user in Kafka. Defaults to metadata.name. Immutable after the user is created in Kafka.
               authentication:
                 type: object
-                description: How the user authenticates. To rotate a generated password or certificate, set the annotation penstock.dev/rotate to a new value.
+                description: How the user authenticates. To rotate a generated password or certificate, set the annotation penstock.dev/rotate to a new value. After a leak, set penstock.dev/revoke instead, which also invalidates the previous credentials and closes their connections.
                 default: {type: ScramSha512}
                 required: [type]
                 properties:
@@ -4335,6 +4335,9 @@ spec:
                 type: string
                 format: date-time
                 description: Time at which the previous password expires. Present only while that password is still valid.
+              lastHandledRevocation:
+                type: string
+                description: The last value of the annotation penstock.dev/revoke whose revocation Kafka has recorded.
               certificateNotAfter:
                 type: string
                 format: date-time

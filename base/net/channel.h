@@ -50,6 +50,8 @@ class Channel {
   virtual const std::string& peer_host() const = 0;
   // The subject of the trusted certificate that it has shown, or empty. Known once bytes have been read.
   virtual std::string peer_name() const { return {}; }
+  // Returns whether that certificate has been revoked since the handshake.
+  virtual bool is_peer_revoked() const { return false; }
 };
 
 }  // namespace penstock::net

@@ -84,6 +84,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Whether it holds memory that others wait for, and its client does nothing to let go of it: a request does
   // not come on, an answer is not taken.
   bool is_in_the_way() const;
+  bool has_revoked_credentials() const { return channel_->is_peer_revoked() || sink_.is_revoked(session_); }
 
   static constexpr std::size_t kProgressBytes = 64 * 1024;
   static constexpr base::Duration kStalledMax = base::seconds(10);

@@ -50,6 +50,8 @@ class RequestSink {
   // Once, when the first bytes have come. `certificate` is Channel::peer_name(). An error ends the
   // connection.
   virtual base::Result<> greet(Session& /*session*/, const std::string& /*certificate*/) { return {}; }
+  // Returns whether the SASL credentials of the session have been revoked since it authenticated.
+  virtual bool is_revoked(const Session& /*session*/) const { return false; }
   // Whether the request may run beside others of its connection. Reads no more than the frame's first bytes.
   virtual bool is_pipelined(base::ByteSpan frame) const = 0;
   // Whether another node of the cluster sends it, by what it says of itself.

@@ -25,6 +25,8 @@ struct Session {
   std::string mechanism;                  // Of SASL, once the client has chosen one.
   std::optional<base::MonoTime> expires;  // After it nothing is served but a new login.
   bool has_been_served = false;           // From then on the principal stays the same.
+  // After SASL authentication, this is the time of the user's last revocation before it, or 0.
+  std::optional<std::int64_t> last_revocation_s{};
 
   security::SaslExchange exchange;  // While it logs in.
   bool is_exchange_bare = false;    // Its messages come without a request around them.

@@ -23,6 +23,19 @@ void clear_stale_errors() {
   if (ERR_peek_error() != 0) ERR_clear_error();
 }
 
+// OpenSSL calls this for each certificate of the peer's chain, after its own checks.
+int verify_not_revoked(int is_valid, X509_STORE_CTX* store) {
+  if (is_valid == 0 || X509_STORE_CTX_get_error_depth(store) != 0) return is_valid;
+  const auto* ssl =
+      static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  const auto* is_revoked = static_cast<const RevocationCheck*>(SSL_get_app_data(ssl));
+  if (is_revoked == nullptr || !*is_revoked) return is_valid;
+  const auto certificate = as_user_certificate(X509_STORE_CTX_get_current_cert(store));
+  if (!certificate || !(*is_revoked)(*certificate)) return is_valid;
+  X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REVOKED);
+  return 0;
+}
+
 }  // namespace
 
 // OpenSSL's way to the bytes of an engine.
@@ -73,6 +86,7 @@ TlsEngine::~TlsEngine() { SSL_free(ssl_); }
 std::unique_ptr<TlsEngine> TlsEngine::accept(std::shared_ptr<const TlsContext> context) {
   std::unique_ptr<TlsEngine> engine(new TlsEngine(std::move(context)));
   SSL_set_accept_state(engine->ssl_);
+  SSL_set_verify(engine->ssl_, SSL_get_verify_mode(engine->ssl_), verify_not_revoked);
   return engine;
 }
 
@@ -105,10 +119,12 @@ base::Error TlsEngine::error_of(int result, std::string_view what) const {
           fmt::format("{}: {}", what, why)};
 }
 
-base::Result<bool> TlsEngine::handshake(base::ByteSpan& input) {
+base::Result<bool> TlsEngine::handshake(base::ByteSpan& input, const RevocationCheck& is_revoked) {
   ERR_clear_error();
   in_ = input;
+  SSL_set_app_data(ssl_, const_cast<RevocationCheck*>(&is_revoked));
   const int result = SSL_do_handshake(ssl_);
+  SSL_set_app_data(ssl_, nullptr);
   input = std::exchange(in_, {});
   if (result == 1) return true;
   if (SSL_get_error(ssl_, result) == SSL_ERROR_WANT_READ) return false;
@@ -150,6 +166,10 @@ void TlsEngine::end() {
 std::string TlsEngine::peer_name() const {
   const X509* certificate = SSL_get0_peer_certificate(ssl_);
   return certificate == nullptr ? std::string() : distinguished_name(X509_get_subject_name(certificate));
+}
+
+std::optional<UserCertificate> TlsEngine::peer_user_certificate() const {
+  return as_user_certificate(SSL_get0_peer_certificate(ssl_));
 }
 
 }  // namespace penstock::kafka

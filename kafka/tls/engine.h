@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "kafka/tls/context.h"
+#include "kafka/tls/user_certificate.h"
 
 struct ssl_st;
 
@@ -29,7 +30,8 @@ class TlsEngine {
   // Goes on as far as `input` allows, which is left without what was taken. True when both sides agree. What
   // is in out() must be sent also after an error: it tells the other side why. ERRORS: kPermissionDenied: one
   // side does not accept the other; kCorrupt: it is not TLS.
-  base::Result<bool> handshake(base::ByteSpan& input);
+  // If `is_revoked` rejects the peer's certificate, the peer receives the alert certificate_revoked.
+  base::Result<bool> handshake(base::ByteSpan& input, const RevocationCheck& is_revoked = {});
 
   // The next bytes for us, 0 when there must be more input first, or when is_ended().
   // ERRORS: kCorrupt.
@@ -49,6 +51,7 @@ class TlsEngine {
 
   // The subject of the other side's certificate as Java writes it, empty when it has shown none.
   std::string peer_name() const;
+  std::optional<UserCertificate> peer_user_certificate() const;
 
  private:
   explicit TlsEngine(std::shared_ptr<const TlsContext> context);

@@ -10,6 +10,7 @@
 #include <ctime>
 
 #include "kafka/tls/key_material.h"
+#include "kafka/tls/user_certificate.h"
 
 namespace penstock::pki {
 namespace {
@@ -19,6 +20,9 @@ using base::Result;
 using kafka::Certificate;
 using kafka::KeyMaterial;
 using kafka::PrivateKey;
+
+// Brokers recognize a KafkaUser's certificate by its form, and derive the time of its issue from notBefore.
+static_assert(kClockSkewMs == kafka::kUserCertificateBackdatingSeconds * 1000);
 
 template <typename T, auto free_it>
 using Owned = std::unique_ptr<T, kafka::FreeWith<free_it>>;
@@ -122,7 +126,7 @@ Result<KeyPair> make(const Request& request, X509* issuer, EVP_PKEY* issuer_key)
   TRY(check(key && made && X509_set_version(it, X509_VERSION_3) && X509_set_pubkey(it, key.get()),
             "failed to generate or set the key"));
   const Owned<BIGNUM, BN_free> serial(BN_new());
-  TRY(check(BN_rand(serial.get(), 127, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) &&
+  TRY(check(BN_rand(serial.get(), kafka::kUserCertificateSerialBits, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) &&
                 BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(it)),
             "failed to generate a serial number"));
   const std::int64_t last_ms = issuer == nullptr ? INT64_MAX : ms_of(X509_get0_notAfter(issuer));

@@ -175,6 +175,7 @@ constexpr auto kUserPipeline = std::to_array<StepRow<UserContext>>({
     // The rest is not for External users.
     {"listener", choose_listener},
     {"secret", find_user_secret},
+    {"revoked credentials", read_revocations},
     {"password", reconcile_password},
     {"certificate", reconcile_user_certificate},
 });
@@ -324,7 +325,7 @@ aio::Task<Result<PassOutcome>> reconcile_user(Deps& deps, std::string ns, std::s
                                               std::int64_t wall_ms) {
   const std::string key = deps.store.users.key_of(ns + "/" + name);
   if (key.empty()) {
-    CO_TRY(co_await revoke_deleted_user(deps, ns, name));
+    CO_TRY(co_await revoke_deleted_user(deps, ns, name, wall_ms));
     co_return PassOutcome{};
   }
   auto live = co_await deps.kube.get(kube::kKafkaUserKind, ns, name);

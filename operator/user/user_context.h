@@ -5,10 +5,12 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "kafka/client/access_admin.h"
+#include "kafka/revocation.h"
 #include "operator/controller/dependent.h"
 #include "operator/resources/desired/user_secret.h"
 #include "operator/resources/user/kafka_user.h"
@@ -30,6 +32,7 @@ struct UserContext {
   Seen secret{};         // Null while there is none.
   bool is_gone = false;  // Let go, or not as we saw it: no status is written.
   std::vector<Finding> findings{};
+  std::set<kafka::Revocation> revocations{};  // Kafka has these for the principal.
 
   // Null JSON when there is none. It holds until the next wait.
   const Json& cluster() const { return deps.store.clusters.find(cluster_ref.ns, cluster_ref.name); }
@@ -47,7 +50,8 @@ inline base::Duration user_drift_interval(std::size_t users) {
 // remove the finalizer.
 bool may_have_finalizer(const Deps& deps, const Json& user);
 // Revokes what the grants of a KafkaUser that no longer exists still name.
-aio::Task<base::Result<>> revoke_deleted_user(Deps& deps, std::string ns, std::string name);
+aio::Task<base::Result<>> revoke_deleted_user(Deps& deps, std::string ns, std::string name,
+                                              std::int64_t wall_ms);
 
 // Goes on after what was asked of the brokers, or says why not.
 base::Result<StepOutcome> after_asking(const UserContext& context, const base::Result<>& done);
@@ -77,6 +81,7 @@ StepResult reconcile_acls(UserContext& context);
 StepResult reconcile_quotas(UserContext& context);
 StepResult choose_listener(UserContext& context);
 StepResult find_user_secret(UserContext& context);
+StepResult read_revocations(UserContext& context);
 StepResult reconcile_password(UserContext& context);
 StepResult reconcile_user_certificate(UserContext& context);
 // Of the cluster's pass.

@@ -4,6 +4,8 @@
 
 #include "operator/cluster/cluster_context.h"
 #include "operator/controller/logger.h"
+#include "operator/controller/ownership.h"
+#include "operator/kube/object/conditions.h"
 #include "operator/pki/x509.h"
 #include "operator/resources/desired/user_grant.h"
 #include "operator/user/user_context.h"
@@ -36,18 +38,30 @@ bool holds_grant(const Json& user, const Json& former) {
          resources::identity_of(user) == resources::identity_of(former);
 }
 
+// A restore creates grants without an owner, and may create their KafkaUsers much later. A missing KafkaUser
+// then does not show that it was deleted.
+bool is_restored_grant(const Json& config_map) { return !controller_of(config_map).is_object(); }
+
 bool is_orphaned_grant(const Deps& deps, const Json& former) {
   return !deps.store.users.any_with_key(user_key(former),
                                         [&](const Json& user) { return holds_grant(user, former); });
 }
 
-aio::Task<Result<>> remove_orphan(Deps& deps, Json former) {
+// A resource that has lost its status, as in a restore, claims its principal again unless it is refused.
+bool will_claim_grant(const Json& user, const Json& former) {
+  return !kube::is_being_deleted(user) && !kube::is_condition_true(user, "Stalled") &&
+         cluster_of(user) == cluster_of(former) &&
+         resources::identity_of(user) == resources::identity_of(former);
+}
+
+aio::Task<Result<>> remove_orphan(Deps& deps, Json former, std::int64_t wall_ms) {
   // Users may not have been listed yet.
   const auto live =
       co_await deps.kube.get(kube::kKafkaUserKind, kube::namespace_of(former), kube::name_of(former));
   if (!live && live.error().code() != base::Errc::kNotFound) co_return base::fail(live.error());
-  if (live && holds_grant(*live, former)) co_return Result<>();
-  UserContext context{.deps = deps, .object = std::make_shared<const Json>(std::move(former))};
+  if (live && (holds_grant(*live, former) || will_claim_grant(*live, former))) co_return Result<>();
+  UserContext context{
+      .deps = deps, .object = std::make_shared<const Json>(std::move(former)), .wall_ms = wall_ms};
   if (reach(deps, context.cluster_ref, context.admin).is_last) co_return Result<>();
   co_return co_await revoke(context);
 }
@@ -63,7 +77,8 @@ StepResult wait_for_revocation(UserContext& context) {
   for (const Json* object : context.deps.store.config_maps.with_label(
            context.cluster_ref.ns, resources::kClusterLabel, context.cluster_ref.name)) {
     const auto grant = resources::read_user_grant(*object);
-    if (!grant || grant->identity.principal() != principal || !context.deps.is_watched(grant->resource_ns))
+    if (!grant || is_restored_grant(*object) || grant->identity.principal() != principal ||
+        !context.deps.is_watched(grant->resource_ns))
       continue;
     const std::string previous = grant->resource_ns + "/" + grant->resource;
     // A resource that was restored without its status finds its own grant.
@@ -100,7 +115,7 @@ aio::Task<Result<>> forget_grant(UserContext& context) {
   co_return Result<>();
 }
 
-aio::Task<Result<>> revoke_deleted_user(Deps& deps, std::string ns, std::string name) {
+aio::Task<Result<>> revoke_deleted_user(Deps& deps, std::string ns, std::string name, std::int64_t wall_ms) {
   std::vector<Json> orphans;
   for (const Json* object : deps.store.config_maps.all()) {
     const auto grant = resources::read_user_grant(*object);
@@ -110,7 +125,7 @@ aio::Task<Result<>> revoke_deleted_user(Deps& deps, std::string ns, std::string 
     if (Json former = stand_in(cluster, *grant); is_orphaned_grant(deps, former))
       orphans.push_back(std::move(former));
   }
-  for (const Json& former : orphans) CO_TRY(co_await remove_orphan(deps, former));
+  for (const Json& former : orphans) CO_TRY(co_await remove_orphan(deps, former, wall_ms));
   co_return Result<>();
 }
 
@@ -121,13 +136,13 @@ StepResult remove_orphaned_users(ClusterContext& context) {
   for (const Json* object :
        deps.store.config_maps.with_label(cluster.ns, resources::kClusterLabel, cluster.name)) {
     const auto grant = resources::read_user_grant(*object);
-    if (!grant || !deps.is_watched(grant->resource_ns)) continue;
+    if (!grant || is_restored_grant(*object) || !deps.is_watched(grant->resource_ns)) continue;
     const Json former = stand_in(cluster, *grant);
     if (is_orphaned_grant(deps, former)) orphans.push_back(former);
     if (orphans.size() == kOrphansPerPassMax) break;
   }
   for (const Json& former : orphans) {
-    const auto done = co_await remove_orphan(deps, former);
+    const auto done = co_await remove_orphan(deps, former, context.wall_ms);
     if (done) continue;
     // No fault of the cluster's; its next pass tries again.
     log.warn("Failed to revoke the credentials and ACLs of deleted KafkaUser {}: {}",

@@ -12,6 +12,7 @@
 #include "operator/kube/object/rfc3339.h"
 #include "operator/pki/secrets.h"
 #include "operator/user/user_context.h"
+#include "operator/user/user_revocation.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -99,15 +100,19 @@ aio::Task<Result<>> put_right(UserContext& context, Credentials& held) {
     held.rotated_ms.reset();
   }
   const std::set<ScramMechanism> current = current_mechanisms(context, held);
+  // A cluster that was restored from before a revocation has the revoked password again.
   if (!std::ranges::all_of(current, [&live](ScramMechanism one) { return live.contains(one); }) ||
-      held.digest != digest_of(context, held))
+      held.digest != digest_of(context, held) || is_revocation_pending(context, held))
     CO_TRY(co_await set_password(context, held));
-  if (held.rotated_ms && context.wall_ms < *held.rotated_ms + context.user.overlap_ms) co_return Result<>();
-  const ScramMechanism other = other_than(held.mechanism);
-  if (held.rotated_ms || (live.contains(other) && !current.contains(other)))
-    CO_TRY(co_await remove_password(context, other));
-  held.rotated_ms.reset();
-  co_return Result<>();
+  if (!held.rotated_ms || context.wall_ms >= *held.rotated_ms + context.user.overlap_ms) {
+    const ScramMechanism other = other_than(held.mechanism);
+    // The broker that responded may not know of a recent password yet.
+    const bool may_exist = live.contains(other) || is_revocation_pending(context, held);
+    if (held.rotated_ms || (may_exist && !current.contains(other)))
+      CO_TRY(co_await remove_password(context, other));
+    held.rotated_ms.reset();
+  }
+  co_return co_await complete_revocation(context, held);
 }
 
 StepResult rotate(UserContext& context, Credentials held, std::string given) {
@@ -150,13 +155,16 @@ StepResult reconcile_password(UserContext& context) {
   const auto given = co_await given_password(context);
   if (!given && given.error().code() != Errc::kNotFound && given.error().code() != Errc::kInvalidArgument)
     co_return base::fail(given.error());
-  if (given && held.password.empty()) {
+  const auto revocation = requested_revocation(context, held);
+  if (revocation || (given && held.password.empty())) {
     // Where the Secret was deleted, the mechanism stays: with a given password clients notice nothing.
     const auto before = kafka::scram_mechanism(kube::text_at(*context.object, "/status/saslMechanism"));
     const auto& fixed = context.user.fixed_mechanisms;
-    held = {.password = given_or_new(context, *given),
-            .mechanism = fixed.empty() ? before.value_or(ScramMechanism::kSha512) : fixed.front(),
-            .rotation = context.user.rotation};
+    if (held.password.empty()) held.mechanism = before.value_or(ScramMechanism::kSha512);
+    held = {.password = given_or_new(context, given.value_or("")),
+            .mechanism = fixed.empty() ? held.mechanism : fixed.front(),
+            .rotation = context.user.rotation,
+            .revocation = revocation.value_or(held.revocation)};
     CO_TRY(co_await write_user_secret(context, held));
   }
   if (!held.password.empty()) {

@@ -5,6 +5,7 @@
 #include "operator/controller/logger.h"
 #include "operator/resources/user/namespace_limits.h"
 #include "operator/user/user_context.h"
+#include "operator/user/user_revocation.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -95,6 +96,8 @@ aio::Task<Result<>> revoke(UserContext& context) {
     for (const auto mechanism : {kafka::ScramMechanism::kSha512, kafka::ScramMechanism::kSha256})
       CO_TRY(but_for(Errc::kUnsupported, co_await remove_password(context, mechanism)));
   }
+  if (context.identity.has_password() || context.identity.has_certificate())
+    CO_TRY(but_for(Errc::kUnsupported, co_await record_deletion(context)));
   const AclBindings all = {all_of(context)};
   CO_TRY(but_for(Errc::kUnsupported, co_await context.admin->access().delete_acls(all)));
   CO_TRY(but_for(Errc::kUnsupported, co_await set_quotas(context, {})));

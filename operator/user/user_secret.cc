@@ -10,6 +10,7 @@
 #include "operator/pki/secrets.h"
 #include "operator/resources/desired/desired.h"
 #include "operator/user/user_context.h"
+#include "operator/user/user_revocation.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -37,6 +38,18 @@ std::vector<std::string> usable_types(const UserContext& context) {
   if (!user.prefers_plain) return {own, "Plain"};
   if (lists_scram) return {"Plain", own};
   return {"Plain"};
+}
+
+// Returns the second in which this user's certificate was issued, or 0 if no CA of the cluster issued it.
+std::int64_t issued_second(const UserContext& context, const pki::KeyPair& pair,
+                           const pki::Authority& authority) {
+  const auto described = pki::check_pair(pair);
+  const auto is_issuer = [&pair](const std::string& ca) { return pki::is_signed_by(pair.certificate, ca); };
+  if (!described || described->common_name != context.identity.name ||
+      !(is_issuer(authority.signer.certificate) ||
+        std::ranges::any_of(pki::split(authority.trusted), is_issuer)))
+    return 0;
+  return std::max<std::int64_t>((described->begins_ms + pki::kClockSkewMs) / 1000, 0);
 }
 
 }  // namespace
@@ -121,21 +134,31 @@ StepResult reconcile_user_certificate(UserContext& context) {
   }
   CO_TRY_ASSIGN(const Json keys, co_await context.deps.kube.get(kube::kSecretKind, cluster->meta.ns, name));
   CO_TRY_ASSIGN(const pki::Authority authority, pki::read_authority(keys));
-  const resources::Credentials held = resources::read_credentials(context.secret.get());
+  resources::Credentials held = resources::read_credentials(context.secret.get());
   pki::KeyPair pair{held.certificate, held.key};
-  const auto described = pki::describe(pair.certificate);
-  if (!described || described->common_name != context.identity.name || held.is_rotation_asked(context.user) ||
+  const std::int64_t issued_s = issued_second(context, pair, authority);
+  held.revocation = requested_revocation(context, held, issued_s).value_or(held.revocation);
+  const bool is_valid = issued_s > 0 && !is_revoked_on_request(context, held, issued_s);
+  if (is_valid) {
+    if (const auto done = co_await reinstate_certificates(context, held, issued_s); !done)
+      co_return after_asking(context, done);
+  }
+  if (!is_valid || held.is_rotation_asked(context.user) ||
       pki::is_due(pair, authority.signer, context.wall_ms, cluster->security.renew_before_ms)) {
     const pki::Request request{.common_name = context.identity.name,
                                .is_client = true,
-                               .now_ms = context.wall_ms,
+                               .now_ms = unrevoked_time_ms(context, held),
                                .duration_ms = cluster->security.duration_ms};
+    if (held.certificate.empty()) held.first_issued_ms = request.now_ms;
     CO_TRY_ASSIGN(pair, pki::issue(authority.signer, request));
   }
-  const resources::Credentials next{
-      .certificate = pair.certificate, .key = pair.key, .rotation = context.user.rotation};
+  const resources::Credentials next{.certificate = pair.certificate,
+                                    .key = pair.key,
+                                    .rotation = context.user.rotation,
+                                    .revocation = held.revocation,
+                                    .first_issued_ms = held.first_issued_ms};
   CO_TRY(co_await write_user_secret(context, next));
-  co_return StepOutcome::go_on();
+  co_return after_asking(context, co_await complete_revocation(context, next));
 }
 
 }  // namespace penstock::reconcile

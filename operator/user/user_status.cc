@@ -4,6 +4,7 @@
 #include "operator/kube/object/rfc3339.h"
 #include "operator/pki/x509.h"
 #include "operator/user/user_context.h"
+#include "operator/user/user_revocation.h"
 
 namespace penstock::reconcile {
 
@@ -22,6 +23,7 @@ Json user_status(const UserContext& context) {
       status["formerPasswordUntil"] = kube::rfc3339(*held.rotated_ms + context.user.overlap_ms);
     if (!held.certificate.empty())
       status["certificateNotAfter"] = kube::rfc3339(pki::ends_ms(held.certificate));
+    if (is_request_complete(context, held)) status["lastHandledRevocation"] = context.user.revocation;
   }
   Json conditions = kube::list_at(status, "/conditions");
   const Verdict well{"True", false, "Synced", "The user matches the spec"};

@@ -23,7 +23,7 @@ def start_client(test, namespace, name, labels=None):
     """Starts a pod with the image and the security context of the test's broker demo-0."""
     broker = test.get("pod", "demo-0")["spec"]
     container = {"name": "client", "command": ["bash", "-c", "read <> <(:)"],
-                 **{key: broker["containers"][0][key] for key in ("image", "securityContext")}}
+                 **{key: broker["containers"][0][key] for key in ("image", "securityContext", "resources")}}
     spec = {"terminationGracePeriodSeconds": 0, "securityContext": broker["securityContext"], "containers": [container]}
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": labels or {}}, "spec": spec}
     test.addCleanup(kubectl, "-n", namespace, "delete", "pod", name, "--ignore-not-found")

@@ -7,6 +7,7 @@
 #include "base/limit_delay.h"
 #include "base/metrics.h"
 #include "broker/security/node_authorizer.h"
+#include "broker/server/auth/revocations.h"
 #include "broker/server/dispatch/request_router.h"
 #include "broker/server/env/json_text.h"
 #include "broker/server/env/logger.h"
@@ -102,10 +103,11 @@ net::Response bare(const security::SaslStep& step) {
 
 }  // namespace
 
-Doorkeeper::Doorkeeper(const Door& door, const security::ScramUsers& users, base::Random& random,
-                       net::RequestSink& router, Workers workers)
+Doorkeeper::Doorkeeper(const Door& door, const security::ScramUsers& users, security::AclSource acls,
+                       base::Random& random, net::RequestSink& router, Workers workers)
     : door_(door),
       users_(users),
+      acls_(std::move(acls)),
       random_(random),
       router_(router),
       workers_(std::move(workers)),
@@ -126,6 +128,12 @@ base::Result<> Doorkeeper::greet(net::Session& session, const std::string& certi
   }
   session.principal = "User:" + name;
   return {};
+}
+
+bool Doorkeeper::is_revoked(const net::Session& session) const {
+  if (!session.last_revocation_s) return false;
+  const std::string_view user = std::string_view(session.principal).substr(session.principal.find(':') + 1);
+  return last_revocation_s(*acls_(), user) > *session.last_revocation_s;
 }
 
 aio::Task<net::Response> Doorkeeper::handle(net::Session& session, aio::Reactor& reactor,
@@ -232,6 +240,8 @@ aio::Task<net::Response> Doorkeeper::authenticate(net::Session& session, aio::Re
 aio::Task<std::optional<security::SaslStep>> Doorkeeper::step(net::Session& session, aio::Reactor& reactor,
                                                               aio::CancelToken disconnected,
                                                               base::ByteSpan message) {
+  // These are read before the password is checked, so a revocation in between still closes the connection.
+  const auto acls = acls_();
   security::SaslStep done = session.exchange(base::as_text(message));
   if (done.slow_work) {
     const auto slot = co_await password_checks_.acquire(
@@ -244,7 +254,9 @@ aio::Task<std::optional<security::SaslStep>> Doorkeeper::step(net::Session& sess
     co_await check;
     done = session.exchange(base::as_text(message));
   }
-  co_return apply_step(session, reactor, std::move(done));
+  done = apply_step(session, reactor, std::move(done));
+  if (done.outcome == Outcome::kDone) session.last_revocation_s = last_revocation_s(*acls, done.user);
+  co_return done;
 }
 
 security::SaslStep Doorkeeper::apply_step(net::Session& session, aio::Reactor& reactor,

@@ -12,6 +12,7 @@
 #include "base/random.h"
 #include "broker/net/request_sink.h"
 #include "broker/security/login/scram_passwords.h"
+#include "broker/security/standard_authorizer.h"
 #include "broker/server/auth/door.h"
 
 namespace penstock::server {
@@ -21,11 +22,12 @@ class Doorkeeper final : public net::RequestSink {
   using Workers = std::function<void(aio::Reactor::Work)>;
 
   // `random` is the system's, which any thread may use. `workers` is required only if PLAIN uses the SCRAM
-  // credentials.
-  Doorkeeper(const Door& door, const security::ScramUsers& users, base::Random& random,
-             net::RequestSink& router, Workers workers);
+  // credentials. `acls` never returns null.
+  Doorkeeper(const Door& door, const security::ScramUsers& users, security::AclSource acls,
+             base::Random& random, net::RequestSink& router, Workers workers);
 
   base::Result<> greet(net::Session& session, const std::string& certificate) override;
+  bool is_revoked(const net::Session& session) const override;
   bool is_pipelined(base::ByteSpan frame) const override { return router_.is_pipelined(frame); }
   bool is_of_node(base::ByteSpan frame) const override { return router_.is_of_node(frame); }
   aio::Task<net::Response> handle(net::Session& session, aio::Reactor& reactor, aio::CancelToken disconnected,
@@ -45,6 +47,7 @@ class Doorkeeper final : public net::RequestSink {
 
   const Door& door_;
   const security::ScramUsers& users_;
+  const security::AclSource acls_;
   base::Random& random_;
   net::RequestSink& router_;
   const Workers workers_;

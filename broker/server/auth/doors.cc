@@ -6,6 +6,7 @@
 #include "base/aio/sleep.h"
 #include "base/metrics.h"
 #include "broker/server/auth/doorkeeper.h"
+#include "broker/server/auth/revocations.h"
 #include "broker/server/env/logger.h"
 #include "kafka/client/secure_transport.h"
 
@@ -107,9 +108,10 @@ void Doors::warn_about_unused(const base::Properties& properties, const Listener
   }
 }
 
-base::Result<> Doors::open(Environment& environment, security::ScramUsers users) {
+base::Result<> Doors::open(Environment& environment, security::ScramUsers users, security::AclSource acls) {
   environment_ = &environment;
   users_ = std::move(users);
+  acls_ = std::move(acls);
   strangers_memory_ = std::make_shared<base::MemoryBudget>(kStrangersBytesMax);
   TRY(refresh());
   for (const auto& [name, door] : doors_) {
@@ -179,10 +181,11 @@ net::RequestSink& Doors::guard(net::ListenerOptions& options, net::RequestSink& 
   if (door.is_for_nodes) options.tls = nodes_port();
   // Threads of its own: a crowd at one listener delays no handshake at another.
   if (door.tls) {
-    options.tls =
-        std::make_shared<net::TlsPort>(net::TlsPort{.context = [&door] { return door.tls->current().server; },
-                                                    .takes_plain = [] { return false; },
-                                                    .beside = environment_->workers()});
+    options.tls = std::make_shared<net::TlsPort>(
+        net::TlsPort{.context = [&door] { return door.tls->current().server; },
+                     .takes_plain = [] { return false; },
+                     .beside = environment_->workers(),
+                     .revocations = [this] { return certificate_check(acls_()); }});
   }
   if (options.tls || !door.mechanisms.empty()) options.limits.strangers_memory = strangers_memory_;
   options.limits.stranger_frame_bytes_max = door.config.frame_bytes_max();
@@ -191,7 +194,7 @@ net::RequestSink& Doors::guard(net::ListenerOptions& options, net::RequestSink& 
   if (plain != door.mechanisms.end() && plain->second.uses_scram_credentials)
     workers = environment_->workers();
   return *keepers_.emplace_back(
-      std::make_unique<Doorkeeper>(door, users_, environment_->random(), router, std::move(workers)));
+      std::make_unique<Doorkeeper>(door, users_, acls_, environment_->random(), router, std::move(workers)));
 }
 
 std::unique_ptr<aio::Transport> Doors::transport(aio::Reactor& reactor, To to) {

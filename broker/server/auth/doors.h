@@ -13,6 +13,7 @@
 #include "base/aio/gate.h"
 #include "base/metrics.h"
 #include "broker/net/listener.h"
+#include "broker/security/standard_authorizer.h"
 #include "broker/server/auth/door.h"
 #include "broker/server/auth/node_tls.h"
 
@@ -25,7 +26,7 @@ class Doors {
   base::Result<> load(const base::Properties& properties, const ServerConfig& config,
                       const Listeners& listeners, const std::vector<std::string>& controller_names);
   // Reads keys and certificates. Blocks.
-  base::Result<> open(Environment& environment, security::ScramUsers users);
+  base::Result<> open(Environment& environment, security::ScramUsers users, security::AclSource acls);
   // From now on they are read again each second.
   void start();
   aio::Task<> stop();
@@ -53,6 +54,7 @@ class Doors {
   std::unique_ptr<NodeTls> nodes_;
   Environment* environment_ = nullptr;
   security::ScramUsers users_;
+  security::AclSource acls_;
   std::vector<std::unique_ptr<net::RequestSink>> keepers_;
   std::vector<std::unique_ptr<aio::Transport>> beneath_;  // The plain ones under those that were given out.
   std::shared_ptr<base::MemoryBudget> strangers_memory_;

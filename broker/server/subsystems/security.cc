@@ -42,7 +42,11 @@ base::Result<> SecuritySubsystem::read_keys() {
     const kafka::ScramCredential* found = image->find_scram(user, mechanism);
     return found == nullptr ? std::nullopt : std::optional(*found);
   };
-  return doors_.open(*node().environment, {.find = std::move(find)});
+  auto acls = [this]() -> std::shared_ptr<const security::AclTable> {
+    const metadata::ImagePtr image = node().metadata->images().current();
+    return {image, &image->acls()};
+  };
+  return doors_.open(*node().environment, {.find = std::move(find)}, std::move(acls));
 }
 
 base::Result<> SecuritySubsystem::open() {

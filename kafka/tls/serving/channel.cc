@@ -133,6 +133,12 @@ class TlsChannel final : public Channel {
   const std::string& peer_host() const override { return inner_->peer_host(); }
   std::string peer_name() const override { return state_ == State::kOpen ? engine_->peer_name() : ""; }
 
+  bool is_peer_revoked() const override {
+    if (state_ != State::kOpen || !port_->revocations) return false;
+    const auto certificate = engine_->peer_user_certificate();
+    return certificate && port_->revocations()(*certificate);
+  }
+
  private:
   enum class State { kNew, kPlain, kHandshake, kBeside, kOpen };
 
@@ -203,11 +209,13 @@ class TlsChannel final : public Channel {
 
   // The engine goes along, and comes back unless the channel has gone.
   void submit_step(base::Bytes bytes, aio::SlotQueue::Slot slot) {
+    kafka::RevocationCheck is_revoked = port_->revocations ? port_->revocations() : nullptr;
     port_->beside([weak = std::weak_ptr(self_), &reactor = *reactor_, engine = std::move(engine_),
-                   bytes = std::move(bytes), slot = std::move(slot)]() mutable {
+                   bytes = std::move(bytes), slot = std::move(slot),
+                   is_revoked = std::move(is_revoked)]() mutable {
       if (weak.expired()) return;
       base::ByteSpan input(bytes);
-      auto is_done = engine->handshake(input);
+      auto is_done = engine->handshake(input, is_revoked);
       reactor.post([weak, engine = std::move(engine), is_done,
                     rest = base::Bytes(input.begin(), input.end())]() mutable {
         const auto self = weak.lock();

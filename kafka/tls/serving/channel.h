@@ -12,6 +12,7 @@
 #include "base/aio/slot_queue.h"
 #include "base/net/channel.h"
 #include "kafka/tls/context.h"
+#include "kafka/tls/user_certificate.h"
 
 namespace penstock::net {
 
@@ -26,6 +27,8 @@ struct TlsPort {
   std::function<bool()> takes_plain;
   // Runs a step of a handshake on another thread. A channel has one of them waiting at most.
   std::function<void(aio::Reactor::Work)> beside;
+  // Returns a check against the current revocations, which may outlive the port. It is optional.
+  std::function<kafka::RevocationCheck()> revocations{};
   // New handshakes wait here. One that has sent its ServerHello does not wait again.
   aio::SlotQueue handshakes = make_handshake_queue();
 };

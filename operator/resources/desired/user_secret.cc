@@ -23,8 +23,10 @@ constexpr std::pair<const char*, std::string Credentials::*> kEntries[] = {
     {"tls.key", &Credentials::key},
     {".digest", &Credentials::digest},
     {".next-password", &Credentials::next_password},
-    {".rotation", &Credentials::rotation}};
+    {".rotation", &Credentials::rotation},
+    {".revocation", &Credentials::revocation}};
 constexpr const char* kRotatedEntry = ".rotated-at";
+constexpr const char* kFirstIssuedEntry = ".first-issued-at";
 constexpr const char* kMechanismEntry = "sasl.mechanism";
 // With PLAIN, this names the SCRAM credential that holds the password.
 constexpr const char* kStoredMechanismEntry = ".scram-mechanism";
@@ -90,6 +92,7 @@ Entries entries_of(const KafkaUser& user, const Json& listener, const Credential
   for (const auto& [name, member] : kEntries) entries[name] = credentials.*member;
   if (uses_plain(user, listener)) entries[kStoredMechanismEntry] = kafka::scram_name(credentials.mechanism);
   if (credentials.rotated_ms) entries[kRotatedEntry] = kube::rfc3339(*credentials.rotated_ms);
+  if (credentials.first_issued_ms) entries[kFirstIssuedEntry] = kube::rfc3339(*credentials.first_issued_ms);
   // As Spring, Quarkus and those who come from Strimzi call them.
   static constexpr std::pair<const char*, const char*> kOtherNames[] = {
       {"bootstrap-servers", "bootstrap.servers"},
@@ -125,6 +128,7 @@ Credentials read_credentials(const Json* secret) {
   for (const char* name : {kMechanismEntry, kStoredMechanismEntry})
     credentials.mechanism = kafka::scram_mechanism(entry(name)).value_or(credentials.mechanism);
   credentials.rotated_ms = kube::parse_rfc3339(entry(kRotatedEntry));
+  credentials.first_issued_ms = kube::parse_rfc3339(entry(kFirstIssuedEntry));
   return credentials;
 }
 

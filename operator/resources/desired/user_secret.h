@@ -23,7 +23,9 @@ struct Credentials {
   std::optional<std::int64_t> rotated_ms{};  // While the password before still holds.
   std::string certificate{};
   std::string key{};
-  std::string rotation{};  // The last one that was asked for and done.
+  std::string rotation{};    // The last one that was asked for and done.
+  std::string revocation{};  // This is the ACL resource name of the last requested kafka::Revocation.
+  std::optional<std::int64_t> first_issued_ms{};  // The Secret got its first certificate at this time.
 
   // Taking the annotation away asks for nothing.
   bool is_rotation_asked(const KafkaUser& user) const {

@@ -74,6 +74,7 @@ Result<KafkaUser> KafkaUser::parse(const Json& object) {
   }
   user.prefers_plain = text_at(spec, "/authentication/mechanisms/0") == "PLAIN";
   user.rotation = kube::annotation_of(object, kRotateAnnotation);
+  user.revocation = kube::annotation_of(object, kRevokeAnnotation);
   TRY_ASSIGN(user.overlap_ms,
              parse_duration_ms(text_at(spec, "/authentication/rotationOverlap", kDefaultOverlap)));
   user.acls = read_acls(spec, user.identity.principal());

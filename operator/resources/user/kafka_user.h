@@ -27,7 +27,8 @@ struct KafkaUser {
   std::vector<kafka::ScramMechanism> fixed_mechanisms;
   bool lists_plain = false;
   bool prefers_plain = false;
-  std::string rotation;  // What kRotateAnnotation says.
+  std::string rotation;    // What kRotateAnnotation says.
+  std::string revocation;  // This is the value of kRevokeAnnotation.
   std::int64_t overlap_ms = 0;
   kafka::AclBindings acls;
   kafka::QuotaRates quotas;
@@ -49,6 +50,8 @@ inline constexpr std::pair<const char*, const char*> kQuotaFields[] = {
 inline constexpr const char* kUserFinalizer = "penstock.dev/user";
 // Each new value asks for a new password or certificate.
 inline constexpr const char* kRotateAnnotation = "penstock.dev/rotate";
+// Each new value replaces the credentials without an overlap, and closes the user's connections.
+inline constexpr const char* kRevokeAnnotation = "penstock.dev/revoke";
 inline constexpr const char* kUserIsFixed =
     "spec.clusterRef, userName and authentication.type cannot be changed after the user is created in Kafka; "
     "create a new KafkaUser instead";

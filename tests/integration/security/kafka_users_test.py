@@ -2,6 +2,7 @@
 """KafkaUsers of another namespace on the local runtime: their Secret alone is enough, also across a rotation."""
 import base64
 import json
+import re
 import sys
 import unittest
 
@@ -149,8 +150,8 @@ class KafkaUsers(LocalClusterTest):
             self.api(USERS + name, "DELETE")
         self.wait_told(second, "Authentication failed")
         wait_until(lambda: len(self.api("/api/v1/namespaces/shop/secrets")["items"]) == 1, READY_SECONDS, "only the given Secret")
-        wait_until(lambda: "shop." not in self.tool(admin, "acls", "--list").stdout +
-                   self.tool(admin, "configs", "--describe", "--entity-type", "users").stdout, READY_SECONDS, "nothing of them")
+        wait_until(lambda: not re.search(r"User:(CN=)?shop\.", self.tool(admin, "acls", "--list").stdout) and
+                   "shop." not in self.tool(admin, "configs", "--describe", "--entity-type", "users").stdout, READY_SECONDS, "nothing of them")
         self.assertNotIn((first / "password").read_text(), (self.home / "penstock-operator.log").read_text())
 
 

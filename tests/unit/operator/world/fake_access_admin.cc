@@ -7,14 +7,16 @@ using base::Result;
 
 Task<Result<kafka::AclBindings>> FakeAccessAdmin::describe_acls(kafka::AclBinding filter) {
   CO_TRY(hooks_.before_look());
-  kafka::AclBindings found = acls;
-  std::erase_if(found, [&](const auto& acl) { return acl.principal != filter.principal; });
+  kafka::AclBindings found = filter.resource == kafka::AclResource::kToken ? revocations : acls;
+  std::erase_if(found,
+                [&](const auto& acl) { return filter.principal && acl.principal != filter.principal; });
   co_return found;
 }
 
 Task<Result<>> FakeAccessAdmin::create_acls(kafka::AclBindings added) {
   CO_TRY(hooks_.before_change());
-  acls.merge(added);
+  for (const kafka::AclBinding& acl : added)
+    (acl.resource == kafka::AclResource::kToken ? revocations : acls).insert(acl);
   co_return hooks_.after_change();
 }
 
@@ -23,6 +25,7 @@ Task<Result<>> FakeAccessAdmin::delete_acls(kafka::AclBindings filters) {
   std::erase_if(acls, [&](const kafka::AclBinding& acl) {
     return filters.contains(acl) || filters.contains({.principal = acl.principal});
   });
+  for (const kafka::AclBinding& filter : filters) revocations.erase(filter);
   co_return hooks_.after_change();
 }
 

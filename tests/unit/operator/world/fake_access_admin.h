@@ -28,6 +28,7 @@ class FakeAccessAdmin final : public kafka::AccessAdmin {
   aio::Task<base::Result<>> alter_quotas(kafka::QuotaOwner owner, kafka::QuotaChanges changes) override;
 
   kafka::AclBindings acls;
+  kafka::AclBindings revocations;  // These are the ACLs of delegation tokens, which `acls` leaves out.
   std::map<std::pair<std::string, kafka::ScramMechanism>, std::string> passwords;
   std::set<std::string> passwords_ever;
   RatesByOwner quotas;

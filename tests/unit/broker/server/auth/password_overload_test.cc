@@ -41,7 +41,11 @@ struct PasswordOverload : ::testing::TestWithParam<int> {
   Door door;
   security::ScramUsers users;
   UnusedRouter router;
-  Doorkeeper keeper{door, users, scheduler.random(), router,
+  Doorkeeper keeper{door,
+                    users,
+                    [] { return std::make_shared<const security::AclTable>(); },
+                    scheduler.random(),
+                    router,
                     [this](aio::Reactor::Work work) { worker.submit(std::move(work)); }};
   std::map<std::string, int> accepted;
 };

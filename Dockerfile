@@ -3,10 +3,11 @@
 #   docker build -t localhost/penstock:dev .
 #
 # The build runs one compiler per core and per 2 GiB of memory. To change that, pass --build-arg JOBS=N.
-FROM docker.io/library/debian:bookworm-slim AS build
+FROM docker.io/library/debian:trixie-slim AS build
 WORKDIR /src
 COPY scripts/install-deps scripts/
-RUN scripts/install-deps --image
+# The libraries of the base image go into the result, and may be older than Debian's latest security update.
+RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get upgrade -y && scripts/install-deps --image
 COPY . .
 ARG JOBS
 RUN CCACHE_DISABLE=1 packaging/build-programs && packaging/image/assemble build/package/bin /image && rm -rf build

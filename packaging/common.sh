@@ -81,8 +81,9 @@ record_packages() {
     return 0
   fi
   mkdir -p "$status" "$licenses"
-  # dpkg knows a file either with or without /usr, so one of the two lookups fails.
-  mapfile -t paths < <(realpath "$@" | sed 'p; s|^/usr||')
+  # dpkg knows a file either with or without /usr, so one of the two lookups fails. Asio is compiled into the programs too, but the
+  # name of its package contains Boost's version.
+  mapfile -t paths < <(realpath -m "$@" /usr/include/boost/asio.hpp | sed 'p; s|^/usr||')
   owners=$(dpkg-query --search "${paths[@]}" 2>/dev/null | sed -n '/^diversion /!s/: .*//p' | tr -d , || true)
   [ -n "$owners" ] || fail "No Debian package owns any of: $*"
   for package in $(tr ' ' '\n' <<<"$owners" | sort -u) "${static_packages[@]}"; do

@@ -38,10 +38,14 @@ def read_image(path: Path) -> tuple[str, dict[str, str]]:
 
 def component_of(record: str, system: dict[str, str]) -> dict[str, Any]:
     fields = HeaderParser().parsestr(record)
-    source = fields["Source"].split()[0]
+    source, source_version = fields["Source"].split()
     purl = (f"pkg:deb/{system['ID']}/{quote(fields['Package'])}@{quote(fields['Version'])}"
             f"?arch={fields['Architecture']}&distro={system['ID']}-{system['VERSION_ID']}&upstream={quote(source)}")
-    return {"type": "library", "bom-ref": purl, "name": fields["Package"], "version": fields["Version"], "purl": purl}
+    # Debian's advisories name source packages, such as openssl for libssl3. Trivy ignores the qualifier `upstream`.
+    properties = [{"name": "aquasecurity:trivy:SrcName", "value": source},
+                  {"name": "aquasecurity:trivy:SrcVersion", "value": source_version.strip("()")}]
+    return {"type": "library", "bom-ref": purl, "name": fields["Package"], "version": fields["Version"], "purl": purl,
+            "properties": properties}
 
 
 def sbom_of(image: str, files: dict[str, str]) -> dict[str, Any]:
@@ -67,9 +71,13 @@ def sbom_of(image: str, files: dict[str, str]) -> dict[str, Any]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("archive", type=Path, help="the image, as a docker-archive")
-    archive = parser.parse_args().archive
+    parser.add_argument("--names", action="store_true", help="print only the names of the Debian packages")
+    options = parser.parse_args()
+    archive = options.archive
     try:
-        print(json.dumps(sbom_of(*read_image(archive)), indent=2))
+        sbom = sbom_of(*read_image(archive))
+        names = [component["name"] for component in sbom["components"] if "purl" in component]
+        print("\n".join(names) if options.names else json.dumps(sbom, indent=2))
     except (OSError, KeyError, tarfile.TarError) as error:
         sys.exit(f"Failed to read the packages of the image {archive}: {error}")
 

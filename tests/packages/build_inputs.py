@@ -10,18 +10,23 @@ from packages import PROGRAMS, ROOT
 from penstock import BIN, run, wait_until
 from ports import free_port
 
-BASE = "docker.io/library/debian:bookworm-slim"
+# The .deb and the dev container use Debian 12, and the Dockerfile uses Debian 13.
+DEBIAN_12, DEBIAN_13 = "bookworm", "trixie"
 PREBUILT = "packaging/prebuilt"
 
 
-def base_archive():
-    """Returns the root file system of a bare Debian 12, to be imported as BASE. It comes from $DEBIAN_MIRROR."""
-    archive = ROOT / "build/debian-base.tar"
+def base_name(release):
+    return f"docker.io/library/debian:{release}-slim"
+
+
+def base_archive(release):
+    """Returns the root file system of a bare Debian, to be imported as base_name(). It comes from $DEBIAN_MIRROR."""
+    archive = ROOT / f"build/debian-{release}.tar"
     if not archive.exists():
         archive.parent.mkdir(exist_ok=True)
         mirror = os.environ.get("DEBIAN_MIRROR", "http://deb.debian.org/debian")
         with tempfile.TemporaryDirectory(prefix="penstock-debian-") as work:
-            run(["debootstrap", "--variant=minbase", "bookworm", f"{work}/root", mirror], timeout=1200)
+            run(["debootstrap", "--variant=minbase", release, f"{work}/root", mirror], timeout=1200)
             run(["tar", "-C", f"{work}/root", "-cf", f"{archive}.part", "."], timeout=300)
         os.rename(f"{archive}.part", archive)
     return archive
@@ -37,11 +42,13 @@ def copy_checkout(target):
 
 
 def prebuilt_checkout(target):
-    """Copies the checkout, and replaces the Dockerfile's compile step with a copy of the programs under test."""
+    """Copies the checkout, and replaces the Dockerfile's compile step with a copy of the programs under test, which need Debian 12."""
     (copy_checkout(target) / PREBUILT).mkdir()
     for path in [*(BIN / program for program in PROGRAMS), *BIN.glob("kafka-*")]:
         shutil.copy(path, target / PREBUILT, follow_symlinks=False)
     (target / "packaging/build-programs").write_text(f"#!/bin/sh\nmkdir -p build/package && cp -a {PREBUILT} build/package/bin\n")
+    dockerfile = target / "Dockerfile"
+    dockerfile.write_text(dockerfile.read_text().replace(base_name(DEBIAN_13), base_name(DEBIAN_12)))
     return target
 
 

@@ -18,9 +18,9 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import compose_files
-from build_inputs import BASE, PREBUILT, base_archive, copy_checkout, git_url, prebuilt_checkout
+from build_inputs import DEBIAN_12, DEBIAN_13, PREBUILT, base_archive, base_name, copy_checkout, git_url, prebuilt_checkout
 from docker_daemon import private_docker
-from packages import IMAGE_BYTES_MAX, ROOT, VERSION
+from packages import DEBIAN_13_IMAGE_BYTES_MAX, ROOT, VERSION
 from penstock import run, wait_until
 
 IMAGE = "localhost/penstock:dev"
@@ -32,9 +32,10 @@ def setUpModule():
     global WORK
     if os.geteuid() != 0:
         raise unittest.SkipTest("the Docker daemon needs root")
-    archive = base_archive()
+    archives = {release: base_archive(release) for release in (DEBIAN_12, DEBIAN_13)}
     WORK = unittest.enterModuleContext(private_docker())
-    docker("import", archive, BASE)
+    for release, archive in archives.items():
+        docker("import", archive, base_name(release))
 
 
 def docker(*words, timeout=1200):
@@ -73,7 +74,7 @@ class FromSourceTest(unittest.TestCase):
         docker("exec", "kafka", "kafka-topics.sh", "--bootstrap-server", "localhost:9092", "--create", "--topic", "orders")
         client.produce()
         self.assertEqual(client.consume(), compose_files.RECORDS)
-        self.assertLess(archive.stat().st_size, IMAGE_BYTES_MAX)
+        self.assertLess(archive.stat().st_size, DEBIAN_13_IMAGE_BYTES_MAX)
 
 
 class InContainerTest(unittest.TestCase):

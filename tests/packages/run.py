@@ -5,7 +5,7 @@
     tests/packages/run.py [CLASS[.TEST]...]
 
 It needs root, `scripts/install-deps --package-tests`, a Debian mirror ($DEBIAN_MIRROR), and free ports 9092 to 9094. It needs no
-container registry: debootstrap creates the base image, which is kept in build/debian-base.tar. It compiles nothing:
+container registry: debootstrap creates the base image, which is kept in build/debian-bookworm.tar. It compiles nothing:
 docker_test.py builds the image from source.
 """
 import functools
@@ -19,7 +19,7 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import compose_files
-from build_inputs import BASE, base_archive, git_url, prebuilt_checkout
+from build_inputs import DEBIAN_12, base_archive, base_name, git_url, prebuilt_checkout
 from packages import RECORDS, ROOT, VERSION, private_podman
 from penstock import BIN, run, wait_until
 
@@ -40,14 +40,14 @@ def podman(*words, **options):
 
 @functools.cache
 def release():
-    run([ROOT / "scripts/release", "localhost", WORK / "release"], timeout=600)
+    run([ROOT / "scripts/release", "--allow-outdated", "localhost", WORK / "release"], timeout=600)
     return WORK / "release"
 
 
 @functools.cache
 def base_image():
-    podman("import", base_archive(), BASE)
-    return BASE
+    podman("import", base_archive(DEBIAN_12), base_name(DEBIAN_12))
+    return base_name(DEBIAN_12)
 
 
 def build(name, context):

@@ -15,8 +15,9 @@ from ports import free_port
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 VERSION = re.search(r"^project\(penstock VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text(), re.M)[1]
 PROGRAMS = ("penstock", "penstock-broker", "penstock-local", "penstock-operator")
-# The image has the libraries of the system that built it. Releases are built on Debian 12, whose libraries are the smallest.
-IMAGE_BYTES_MAX = 65_000_000 if "VERSION_CODENAME=bookworm" in pathlib.Path("/etc/os-release").read_text() else 85_000_000
+# The image has the libraries of the system that built it. Those of Debian 12 are smaller.
+DEBIAN_13_IMAGE_BYTES_MAX = 85_000_000
+IMAGE_BYTES_MAX = 65_000_000 if "VERSION_CODENAME=bookworm" in pathlib.Path("/etc/os-release").read_text() else DEBIAN_13_IMAGE_BYTES_MAX
 RECORDS = "".join(f"record {number}\n" for number in range(100))
 # crun rejects hybrid cgroups, and Podman's default ulimits can be above those of a sandbox.
 CONTAINERS_CONF = """\

@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 """`cmake --install` gives a complete installation, and the GitHub workflows are valid."""
 import os
+import json
 import pathlib
 import re
 import shutil
 import sys
 import tempfile
 import unittest
+
+import yaml
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 from packages import PROGRAMS, ROOT, VERSION
@@ -56,12 +59,26 @@ class WorkflowsTest(unittest.TestCase):
     def test_they_run_only_the_projects_scripts(self):
         commands = [line for path in self.workflows for line in re.findall(r"\brun: (.*)", path.read_text())]
         self.assertEqual(commands, ["tests/e2e/nest-cgroups", ".ci/run", "tests/e2e/nest-cgroups", 'scripts/test --all "$STAGE"',
-                                    'scripts/publish --check "$GITHUB_REF_NAME" >>"$GITHUB_OUTPUT"', 'scripts/release "$REGISTRY" dist',
+                                    'scripts/publish --check "$GITHUB_REF_NAME" >>"$GITHUB_OUTPUT"',
+                                    "apt-get update && apt-get upgrade -y", 'scripts/release "$ARTIFACTS" "$REGISTRY" dist',
                                     "scripts/install-deps --test && scripts/docs", 'scripts/publish "$GITHUB_REF_NAME" dist/*'])
 
     def test_the_scheduled_workflow_runs_every_stage(self):
         stages = re.search(r"^all_stages=\((.*)\)$", (ROOT / "scripts/test").read_text(), re.MULTILINE)[1].split()
-        self.assertIn(f"stage: [{', '.join(stages)}]", (ROOT / ".github/workflows/extended.yaml").read_text())
+        self.assertIn(f"inputs.stages ||\n          '{json.dumps(stages)}'", (ROOT / ".github/workflows/extended.yaml").read_text())
+
+    def test_every_action_is_pinned_to_a_commit(self):
+        used = [line for path in self.workflows for line in re.findall(r"\buses: ([^.].*)", path.read_text())]
+        self.assertTrue(used)
+        for action in used:
+            self.assertRegex(action, r"@[0-9a-f]{40} # v\d+\.\d+\.\d+$")
+
+    def test_publishing_waits_for_ci_the_sanitizers_and_the_fuzzers(self):
+        jobs = yaml.safe_load((ROOT / ".github/workflows/release.yaml").read_text())["jobs"]
+        called = {jobs[name].get("uses"): jobs[name].get("with") for name in jobs["publish"]["needs"]}
+        self.assertIn("./.github/workflows/ci.yaml", called)
+        self.assertLessEqual({"asan", "tsan", "fuzz"}, set(json.loads(called["./.github/workflows/extended.yaml"]["stages"])))
+        self.assertEqual(jobs["publish"]["if"], "github.event_name == 'push'")
 
     @unittest.skipUnless(shutil.which("actionlint"), "actionlint is not installed")
     def test_actionlint_finds_nothing(self):

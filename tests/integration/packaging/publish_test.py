@@ -5,6 +5,7 @@ import io
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -21,6 +22,7 @@ from penstock import BIN, run, wait_until
 from ports import free_port
 
 TAG = f"v{VERSION}"
+TOOLS = ("buildah", "helm", "docker-registry", "cosign")
 DEB = f"penstock_{VERSION}_arm64.deb"
 
 
@@ -45,13 +47,16 @@ def image_archive(name, architecture, content):
     return tar({"layer.tar": layer, "config.json": json.dumps(config).encode(), "manifest.json": json.dumps(manifest).encode()})
 
 
-@unittest.skipUnless(all(map(shutil.which, ("buildah", "helm", "docker-registry"))), "buildah, helm or docker-registry is not installed")
+@unittest.skipUnless(all(map(shutil.which, TOOLS)), f"one of these is not installed: {TOOLS}")
 class PublishTest(unittest.TestCase):
     def setUp(self):
         self.work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-publish-")))
         self.github = self.enterContext(FakeGitHub(TAG))
         self.enterContext(mock.patch.dict(os.environ, GITHUB_API_URL=self.github.url, GITHUB_REPOSITORY=REPOSITORY, GITHUB_TOKEN=TOKEN,
-                                          HOME=str(self.work), KUBECONFIG=f"{self.work}/local/kubeconfig", no_proxy="*"))
+                                          HOME=str(self.work), KUBECONFIG=f"{self.work}/local/kubeconfig", no_proxy="127.0.0.1,localhost",
+                                          # Nothing listens there, so a request to Sigstore fails on this machine.
+                                          HTTPS_PROXY=f"http://127.0.0.1:{free_port()}", NO_PROXY="", COSIGN_PASSWORD="throwaway"))
+        run(["cosign", "generate-key-pair", "--output-key-prefix", self.work / "cosign"])
         self.host = f"127.0.0.1:{free_port()}"
         self.registry = f"{self.host}/some-team/streams"
         run(["helm", "package", *ROOT.glob("charts/penstock-*"), "--destination", self.work / "amd64"])
@@ -69,6 +74,8 @@ class PublishTest(unittest.TestCase):
             image = image_archive(f"{self.registry}/penstock:{VERSION}", architecture, content)
             self.add(architecture, f"penstock-{VERSION}-image-{architecture}.tar", image)
             self.add(architecture, f"penstock_{VERSION}_{architecture}.deb", content)
+            sbom = {"bomFormat": "CycloneDX", "specVersion": "1.5", "components": [{"name": architecture, "version": content.decode()}]}
+            self.add(architecture, f"penstock-{VERSION}-{architecture}.cdx.json", json.dumps(sbom).encode())
 
     def start(self, ready, *command):
         log = self.work / f"{pathlib.Path(command[0]).name}.log"
@@ -82,7 +89,8 @@ class PublishTest(unittest.TestCase):
         self.start("listening on", "docker-registry", "serve", self.work / "registry.yaml")
 
     def publish(self, *options, tag=TAG, architectures=("amd64", "arm64"), check=True):
-        return run([sys.executable, ROOT / "scripts/publish", "--registry-host", self.host, "--plain-http", *options, tag,
+        return run([sys.executable, ROOT / "scripts/publish", "--registry-host", self.host, "--plain-http",
+                    "--key", self.work / "cosign.key", *options, tag,
                     *(self.work / name for name in architectures)], timeout=240, check=check)
 
     def assert_fails(self, message, *options, **arguments):
@@ -105,6 +113,25 @@ class PublishTest(unittest.TestCase):
         self.assertIn("kind: KafkaCluster", installed.stdout)
         self.assertIn("kind: Deployment", run(["helm", "template", f"{charts}/penstock-operator", *options, "--kube-version=1.34"]).stdout)
 
+    def run_documented_verification(self, key):
+        """Runs the manual's commands for a release that was signed with a key, in a folder with the release's files."""
+        folder = pathlib.Path(tempfile.mkdtemp(dir=self.work))
+        for name, content in {**self.github.assets, "cosign.pub": key.read_bytes()}.items():
+            (folder / name).write_bytes(content)
+        blocks = re.findall(r"<!-- run by: tests/integration/packaging/publish_test.py -->\n```sh\n(.*?)```",
+                            (ROOT / "docs/security/supply-chain.md").read_text(), re.S)
+        script = "".join(blocks).replace("ghcr.io/OWNER/NAME", self.registry).replace("VERSION", VERSION)
+        return run(["env", "-C", folder, "bash", "-ec", script], timeout=240, check=False)
+
+    def check_signatures(self):
+        done = self.run_documented_verification(self.work / "cosign.pub")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn(f"{DEB}: OK", done.stdout)
+        run(["cosign", "generate-key-pair", "--output-key-prefix", self.work / "other"])
+        self.assertNotEqual(self.run_documented_verification(self.work / "other.pub").returncode, 0)
+        with mock.patch.dict(self.github.assets, SHA256SUMS=self.github.assets["SHA256SUMS"].split(b"\n", 1)[1]):
+            self.assertNotEqual(self.run_documented_verification(self.work / "cosign.pub").returncode, 0)
+
     def test_a_release_survives_partial_failures_and_then_never_changes(self):
         self.start_registry()
         self.github.failing = DEB
@@ -119,10 +146,11 @@ class PublishTest(unittest.TestCase):
         self.assertFalse(self.github.release["draft"])
         index, assets = self.image_index(), dict(self.github.assets)
         self.assertEqual(set(index), {"amd64", "arm64"})
-        self.assertEqual(set(assets), {path.name for path in self.work.glob("a*64/*")})
+        self.assertEqual(set(assets), {path.name for path in self.work.glob("a*64/*")} | {"SHA256SUMS.sigstore.json"})
         self.assertEqual(assets["SHA256SUMS"].decode().splitlines(),
-                         [f"{sha256(assets[name])}  {name}" for name in sorted(assets) if name != "SHA256SUMS"])
+                         [f"{sha256(assets[name])}  {name}" for name in sorted(assets) if not name.startswith("SHA256SUMS")])
         self.check_helm_installs()
+        self.check_signatures()
 
         self.assertIn("only verified", self.publish().stdout)
         self.build(b"third build")
@@ -144,6 +172,8 @@ class PublishTest(unittest.TestCase):
         self.assert_fails("from the same commit")
         self.add("amd64", "UNOPTIMIZED", b"")
         self.assert_fails("not fully optimized")
+        self.add("amd64", "OUTDATED", b"")
+        self.assert_fails("may lack security updates")
         self.assertEqual(self.github.release, {})
 
 

@@ -11,6 +11,7 @@ import tarfile
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
+from invented_advisories import AptRepository, Trivy
 from packages import IMAGE_BYTES_MAX, PROGRAMS, RECORDS, ROOT, VERSION, private_image_store, produce_and_consume
 from penstock import BIN, run
 from ports import free_port
@@ -25,7 +26,7 @@ class ReleaseTest(unittest.TestCase):
     def setUpClass(cls):
         cls.work = cls.enterClassContext(private_image_store("vfs"))
         cls.out = cls.work / "the release"
-        run(["env", f"PENSTOCK_BIN={BIN}", ROOT / "scripts/release", REGISTRY + "/", cls.out], timeout=280)
+        run(["env", f"PENSTOCK_BIN={BIN}", ROOT / "scripts/release", "--allow-outdated", REGISTRY + "/", cls.out], timeout=280)
         cls.tarball_root = cls.work / "moved here"
         cls.tarball_root.mkdir()
         run(["tar", "-xzf", cls.artifact("*-linux-*.tar.gz"), "-C", cls.tarball_root, "--strip-components=1"])
@@ -116,6 +117,42 @@ class ReleaseTest(unittest.TestCase):
         for package in ("libc6", openssl, "librdkafka1", "bash", "netcat-openbsd", "ca-certificates", "libavro-dev", "libprotobuf-dev",
                         "nlohmann-json3-dev"):
             self.assertEqual(versions[package], run(["dpkg-query", "-W", "-f=${Version}", package]).stdout)
+
+    @unittest.skipUnless(shutil.which("trivy") and shutil.which("go"), "trivy or go is not installed")
+    def test_trivy_finds_advisories_in_the_image_and_in_its_sbom(self):
+        # Advisories name source packages. Protobuf is linked statically, Asio is only headers, and zlib's version has an epoch.
+        boost = run(["dpkg-query", "--search", "/usr/include/boost/asio.hpp"]).stdout.split(":")[0]
+        sources = dict(run(["dpkg-query", "-W", "-f=${source:Package} ${source:Version}", package]).stdout.split()
+                       for package in ("libssl-dev", "libc6-dev", "libprotobuf-dev", "zlib1g-dev", "bash", boost))
+        trivy = Trivy(self.work / "trivy", sources)
+        for target in (["image", "--input", self.artifact("*-image-*.tar")], ["sbom", self.artifact("*.cdx.json")]):
+            self.assertEqual(trivy.scan(*target), (1, {f"OPEN-{source}" for source in sources}), target)
+
+    def test_an_available_update_is_reported_for_an_image_and_stops_a_release(self):
+        self.assertTrue((self.out / "OUTDATED").exists())
+        repository = AptRepository(self.work / "apt")
+        repository.offer("libstdc++6", "99")
+        report = r"libstdc\+\+6 \S+ \(99 is available\)"
+        release = ("env", f"PENSTOCK_BIN={BIN}", ROOT / "scripts/release")
+        done = repository.run(*release, "--without-deb", REGISTRY, self.work / "refused")
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertRegex(done.stderr, rf"(?s)has no package lists.*may lack security updates.*{report}.*pass --allow-outdated")
+        self.assertFalse((self.work / "refused").exists())
+        # The .deb uses the system's libstdc++.
+        self.assertEqual(repository.run(*release, "--only-deb", REGISTRY, self.work / "deb only").returncode, 0)
+        self.assertEqual({path.name for path in (self.work / "deb only").iterdir()} - {"UNOPTIMIZED"},
+                         {self.artifact("*.deb").name, "SHA256SUMS"})
+        repository.run("apt-get", "update")
+        done = repository.run(ROOT / "packaging/image/assemble", BIN, self.work / "outdated")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(done.stderr, report)
+
+    def test_only_fresh_package_lists_prove_that_there_is_no_update(self):
+        repository = AptRepository(self.work / "current")
+        check = (ROOT / "packaging/check-updates", "--refresh", "bash")
+        self.assertIn("Failed to download", repository.run(*check).stderr)
+        repository.offer("bash", "0.1")
+        self.assertEqual(repository.run(*check).returncode, 0)
 
     def test_deb_has_its_dependencies_and_keeps_an_edited_config(self):
         root = self.work / "deb"

@@ -40,7 +40,7 @@ bool holds_grant(const Json& user, const Json& former) {
 
 // A restore creates grants without an owner, and may create their KafkaUsers much later. A missing KafkaUser
 // then does not show that it was deleted.
-bool is_restored_grant(const Json& config_map) { return !controller_of(config_map).is_object(); }
+bool is_ownerless_grant(const Json& config_map) { return !controller_of(config_map).is_object(); }
 
 bool is_orphaned_grant(const Deps& deps, const Json& former) {
   return !deps.store.users.any_with_key(user_key(former),
@@ -77,7 +77,7 @@ StepResult wait_for_revocation(UserContext& context) {
   for (const Json* object : context.deps.store.config_maps.with_label(
            context.cluster_ref.ns, resources::kClusterLabel, context.cluster_ref.name)) {
     const auto grant = resources::read_user_grant(*object);
-    if (!grant || is_restored_grant(*object) || grant->identity.principal() != principal ||
+    if (!grant || is_ownerless_grant(*object) || grant->identity.principal() != principal ||
         !context.deps.is_watched(grant->resource_ns))
       continue;
     const std::string previous = grant->resource_ns + "/" + grant->resource;
@@ -136,7 +136,7 @@ StepResult remove_orphaned_users(ClusterContext& context) {
   for (const Json* object :
        deps.store.config_maps.with_label(cluster.ns, resources::kClusterLabel, cluster.name)) {
     const auto grant = resources::read_user_grant(*object);
-    if (!grant || is_restored_grant(*object) || !deps.is_watched(grant->resource_ns)) continue;
+    if (!grant || is_ownerless_grant(*object) || !deps.is_watched(grant->resource_ns)) continue;
     const Json former = stand_in(cluster, *grant);
     if (is_orphaned_grant(deps, former)) orphans.push_back(former);
     if (orphans.size() == kOrphansPerPassMax) break;

@@ -32,6 +32,17 @@ bool starts_with_old_format(base::ByteSpan records) {
   return records.size() > kafka::kBatchMagicAt && records[kafka::kBatchMagicAt] < kafka::kBatchMagic;
 }
 
+// The CRC does not cover a batch's base offset, and the source may send any last offset delta.
+bool has_invalid_offsets(base::ByteSpan records) {
+  kafka::BatchCursor cursor(records);
+  for (auto next = cursor.next(); next && *next; next = cursor.next()) {
+    const std::int64_t first = (*next)->base_offset().value();
+    const std::int64_t delta = (*next)->last_offset_delta();
+    if (first < 0 || delta < 0 || first > INT64_MAX - delta - 1) return true;
+  }
+  return false;
+}
+
 void erase_producer(std::vector<OpenTransaction>& transactions, const kafka::RecordBatchView& batch) {
   std::erase_if(transactions,
                 [&](const OpenTransaction& open) { return open.producer_id == batch.producer_id().value(); });
@@ -79,6 +90,11 @@ void PartitionCopy::stop(std::string reason, std::string message) {
   stop_reason_ = {std::move(reason), std::move(message)};
 }
 
+void PartitionCopy::count_corrupt_response(std::int64_t offset, std::string_view cause) {
+  if (++corrupt_responses_ >= kConfirmations)
+    stop("SourceCorrupt", fmt::format("the records after offset {} are corrupt: {}", offset, cause));
+}
+
 PartitionCopy::Step PartitionCopy::on_fetched(const FetchedPartition& fetched) {
   Step step;
   if (std::exchange(source_broker_, fetched.broker) != fetched.broker) survey_.discard();
@@ -90,6 +106,9 @@ PartitionCopy::Step PartitionCopy::on_fetched(const FetchedPartition& fetched) {
   } else if (mode_ == Mode::kProbe) {
     mode_ = Mode::kCompare;
     rejections_ = 0;
+    step.backs_off = true;
+  } else if (has_invalid_offsets(fetched.records)) {
+    count_corrupt_response(fetch_offset(), "a batch has an invalid offset range");
     step.backs_off = true;
   } else if (!gaps_.accepts(fetch_offset(), fetched.records)) {
     step.discarded_bytes = std::ssize(fetched.records);
@@ -318,9 +337,7 @@ void PartitionCopy::copy(const FetchedPartition& fetched, Step& step) {
     if (code == base::Errc::kConflict) return stop("Diverged", appended.error().what());
     if (!batches && code == base::Errc::kUnsupported)
       return stop("UnsupportedFormat", appended.error().what());
-    if (++corrupt_responses_ >= kConfirmations)
-      stop("SourceCorrupt",
-           fmt::format("the records after offset {} are corrupt: {}", position, appended.error().what()));
+    count_corrupt_response(position, appended.error().what());
     // The list of open transactions has changed, although nothing is appended.
     if (batches) restart();
     step.backs_off = true;

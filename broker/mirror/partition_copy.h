@@ -114,6 +114,7 @@ class PartitionCopy {
   base::Result<base::ByteSpan> new_batches(base::ByteSpan records);
   // It may shorten `batches` to those whose gaps are allowed.
   bool allows_gap(const FetchedPartition& fetched, base::ByteSpan& batches);
+  void count_corrupt_response(std::int64_t offset, std::string_view cause);
   void stop(std::string reason, std::string message);
 
   Need need_ = Need::kLocalLog;

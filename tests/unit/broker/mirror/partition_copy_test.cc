@@ -64,6 +64,16 @@ class PartitionCopyTest : public ::testing::Test {
   kafka::NodeId broker_{1};
 };
 
+TEST_F(PartitionCopyTest, StopsAtAControlBatchThatEndsBeforeItStarts) {
+  kafka::RecordBatchBuilder builder({.base_offset = kafka::Offset(10), .is_control = true});
+  builder.append(1, base::as_bytes("another vendor's key"), base::as_bytes("v"));
+  base::Bytes batch = builder.build().value();
+  base::store_be(batch.data() + kafka::kBatchLastOffsetDeltaAt, std::int32_t{-5});
+  kafka::rewrite_crc(batch);
+  for (int i = 0; i < 3; ++i) EXPECT_TRUE(fetch(joined(batch_of(8, 2), batch), 20).appends.empty());
+  EXPECT_EQ(stop_reason(), "SourceCorrupt");
+}
+
 TEST_F(PartitionCopyTest, ComparesTheLastRecordsAndShiftsProducerIds) {
   EXPECT_EQ(copy_.fetch_offset(), 8);
   base::Bytes records = joined(joined(batch_of(8, 2), batch_of(10, 3, "v", 7)), batch_of(13, 1));

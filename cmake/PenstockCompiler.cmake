@@ -61,6 +61,8 @@ if(PENSTOCK_SANITIZE)
 endif()
 if(PENSTOCK_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
+  # AddressSanitizer misses an index that is beyond a span or a container, but within its allocation.
+  add_compile_definitions(_GLIBCXX_ASSERTIONS)
 endif()
 
 penstock_find_once(MOLD_PROGRAM mold)

@@ -1,7 +1,7 @@
 // Runs a fuzz target where there is no libFuzzer, as a test of every build: each input of its corpus as it
 // is, and then changed by one seed after the other.
 //
-// Usage: PROGRAM RUNS CORPUS_FILE...
+// Usage: PROGRAM RUNS [CORPUS_FILE...]
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
@@ -17,6 +17,8 @@
 #include "tests/fuzz/run_input.h"
 
 namespace penstock::testing {
+
+[[gnu::weak]] std::vector<base::Bytes> make_seeds() { return {}; }
 
 namespace {
 
@@ -72,10 +74,11 @@ void run(const base::Bytes& input) {
 int run_all(int argc, char** argv) {
   base::set_log_level(base::LogLevel::kError);
   base::PosixDisk disk;
-  std::vector<base::Bytes> corpus;
+  std::vector<base::Bytes> corpus = make_seeds();
   for (int i = 2; i < argc; ++i) corpus.push_back(base::read_file(disk, argv[i]).value());
-  if (corpus.empty()) {
-    fmt::print(stderr, "usage: {} RUNS CORPUS_FILE...\n", argv[0]);
+  std::erase(corpus, base::Bytes());
+  if (argc < 2 || corpus.empty()) {
+    fmt::print(stderr, "usage: {} RUNS [CORPUS_FILE...]\n", argv[0]);
     return 1;
   }
   for (const int signal : {SIGABRT, SIGSEGV}) std::signal(signal, tell_seed);

@@ -6,6 +6,8 @@
 #include <cstdlib>
 
 #include "kafka/message_registry.h"
+#include "tests/fuzz/run_input.h"
+#include "tests/fuzz/sample_message.h"
 
 namespace penstock {
 
@@ -24,6 +26,7 @@ base::Bytes encoded(const kafka::AnyMessage& message, std::int16_t version) {
 void decode_one(base::ByteReader& reader) {
   const auto types = kafka::all_messages();
   const kafka::MessageDescriptor& type = *types[reader.read_uint16() % types.size()];
+  if (type.versions.highest < type.versions.lowest) return;
   const std::int16_t versions = static_cast<std::int16_t>(type.versions.highest - type.versions.lowest + 1);
   const std::int16_t version =
       static_cast<std::int16_t>(type.versions.lowest + reader.read_uint8() % versions);
@@ -46,9 +49,22 @@ void decode_one(base::ByteReader& reader) {
 // for the bytes that are left.
 constexpr std::size_t kInputBytesMax = 1024;
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  if (size > kInputBytesMax) return -1;
-  penstock::base::ByteReader reader({data, size});
-  penstock::decode_one(reader);
-  return 0;
+void penstock::testing::run_input(base::ByteReader& input) {
+  if (input.remaining() <= kInputBytesMax) decode_one(input);
+}
+
+std::vector<penstock::base::Bytes> penstock::testing::make_seeds() {
+  std::vector<base::Bytes> seeds;
+  std::uint16_t number = 0;
+  for (const kafka::MessageDescriptor* type : kafka::all_messages()) {
+    for (const std::int16_t version : {type->versions.lowest, type->versions.highest}) {
+      base::ByteWriter seed;
+      seed.write_uint16(number);
+      seed.write_uint8(static_cast<std::uint8_t>(version - type->versions.lowest));
+      seed.write_bytes(SampleMessage(*type, version, {1, 2}).bytes());
+      seeds.push_back(seed.take());
+    }
+    ++number;
+  }
+  return seeds;
 }

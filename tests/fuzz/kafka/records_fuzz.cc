@@ -7,6 +7,8 @@
 
 #include "kafka/error_codes.h"
 #include "kafka/record_validation.h"
+#include "tests/fuzz/run_input.h"
+#include "tests/fuzz/sample_message.h"
 
 namespace penstock::kafka {
 
@@ -63,8 +65,16 @@ void validate_one(base::ByteReader& input) {
 
 }  // namespace penstock::kafka
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  penstock::base::ByteReader reader({data, size});
-  penstock::kafka::validate_one(reader);
-  return 0;
+void penstock::testing::run_input(base::ByteReader& input) { kafka::validate_one(input); }
+
+std::vector<penstock::base::Bytes> penstock::testing::make_seeds() {
+  std::vector<base::Bytes> seeds;
+  for (std::uint8_t codec = 0; codec < 5; ++codec) {
+    const base::Bytes batch = sample_batch({.compression = kafka::Compression(codec)});
+    const base::ByteSpan payload = base::ByteSpan(batch).subspan(kafka::kBatchHeaderBytes);
+    seeds.push_back(prefixed({7, 0, 0}, batch));
+    seeds.push_back(prefixed({codec, 0, kSampleRecords}, payload));
+    seeds.push_back(prefixed({static_cast<std::uint8_t>(codec | 0x88), 0, kSampleRecords}, payload));
+  }
+  return seeds;
 }

@@ -1,4 +1,3 @@
-file(GLOB seeds CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/corpus/*")
-penstock_fuzz_test(login login_fuzz.cc penstock_broker_security_login "${seeds}")
-file(GLOB stores CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/key_stores/*")
-penstock_fuzz_test(key_store key_store_fuzz.cc penstock_kafka_tls "${stores}")
+penstock_fuzz_test(login login_fuzz.cc RUNS 20000 SEEDS corpus/* LIBRARIES penstock_broker_security_login)
+penstock_fuzz_test(token token_fuzz.cc RUNS 2000 LIBRARIES penstock_broker_security_login)
+penstock_fuzz_test(key_store key_store_fuzz.cc RUNS 20000 SEEDS key_stores/* LIBRARIES penstock_kafka_tls)

@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <string>
 
+#include "base/assert.h"
 #include "base/random.h"
 #include "broker/controller/controller.h"
 #include "broker/metadata/partition_health.h"

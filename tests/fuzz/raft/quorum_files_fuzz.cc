@@ -12,6 +12,7 @@
 #include "broker/metadata/features.h"
 #include "broker/raft/quorum_state.h"
 #include "tests/fuzz/run_input.h"
+#include "tests/fuzz/seeds.h"
 #include "tests/support/image_snapshot.h"
 #include "tests/support/repair_crcs.h"
 #include "tests/support/sim_disk.h"
@@ -105,4 +106,12 @@ void run(base::ByteReader& input) {
 
 namespace penstock::testing {
 void run_input(base::ByteReader& input) { metadata::run(input); }
+
+std::vector<base::Bytes> make_seeds() {
+  const std::string state =
+      raft::print_quorum_state({.epoch = kafka::LeaderEpoch(1), .leader = kafka::NodeId(1)});
+  return {prefixed({1, 0, 0}, base::as_bytes(state)),
+          prefixed({4, 0, 0}, metadata::good_snapshot()),
+          {6, 0, 70, 1}};
+}
 }  // namespace penstock::testing

@@ -17,6 +17,7 @@
 #include "kafka/record_batch.h"
 #include "kafka/record_batch_builder.h"
 #include "tests/fuzz/run_input.h"
+#include "tests/fuzz/seeds.h"
 #include "tests/support/repair_crcs.h"
 #include "tests/support/sim_disk.h"
 
@@ -188,4 +189,14 @@ void run(base::ByteReader& input) {
 
 namespace penstock::testing {
 void run_input(base::ByteReader& input) { storage::run(input); }
+
+std::vector<base::Bytes> make_seeds() {
+  std::vector<base::Bytes> seeds;
+  std::uint8_t file = 0;
+  for (const auto& [name, content] : storage::make_files()) {
+    seeds.push_back(prefixed({file, 4, 0, 0}, content));
+    seeds.push_back({file++, 7, 0, 20, 1});
+  }
+  return seeds;
+}
 }  // namespace penstock::testing

@@ -1,0 +1,1 @@
+penstock_fuzz_test(bucket_objects objects_fuzz.cc RUNS 10000 LIBRARIES penstock_kafka_backup penstock_broker_remote)

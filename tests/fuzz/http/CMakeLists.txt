@@ -1,0 +1,2 @@
+penstock_fuzz_test(http_server server_fuzz.cc RUNS 1000 LIBRARIES penstock_base_net)
+penstock_fuzz_test(http_responses responses_fuzz.cc RUNS 5000 LIBRARIES penstock_base_objects_s3 penstock_base_objects_azure)

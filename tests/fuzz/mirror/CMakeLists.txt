@@ -1,0 +1,1 @@
+penstock_fuzz_test(mirror_source source_fuzz.cc RUNS 5000 LIBRARIES penstock_broker_mirror)

@@ -3,6 +3,7 @@
 import base64
 import json
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -13,7 +14,7 @@ from client_pod import start_client
 from kubernetes import READY_SECONDS, kubectl, wait_until
 from production import ProductionTest, diagnostics, wait_for
 
-PARTITIONS = 6
+RECORDS = 30
 CONSUME = "exec kafka-console-consumer.sh --command-config /dev/stdin --topic shop.orders --from-beginning --group"
 
 
@@ -36,14 +37,20 @@ class Consumer:
     def records(self):
         return self.output.read_text().split()
 
+    def wait_until_stopped(self):
+        """librdkafka retries a failed authentication, so the consumer only exits if it loses its ACLs first."""
+        def has_stopped():
+            rejected_by = set(re.findall(r"9094/(\d): SASL authentication error", self.errors.read_text()))
+            return rejected_by == {"0", "1", "2"} or self.process.poll() is not None
+        wait_until(has_stopped, READY_SECONDS, self.errors.read_text)
+
 
 class RevocationTest(ProductionTest):
     def send(self, word, *consumers):
-        """Produces a record to each partition, and waits until these consumers have all of them."""
-        for partition in range(PARTITIONS):
-            self.plugin("produce", "shop.orders", "--partition", partition, stdin=word + "\n")
+        """Produces records with many keys, and waits until these consumers have all of them."""
+        self.plugin("produce", "shop.orders", "-K", ":", stdin="".join(f"{key}:{word}\n" for key in range(RECORDS)))
         for one in consumers:
-            wait_until(lambda one=one: one.records().count(word) >= PARTITIONS, READY_SECONDS,
+            wait_until(lambda one=one: one.records().count(word) >= RECORDS, READY_SECONDS,
                        lambda one=one: f"{word}: {one.errors.read_text()}{diagnostics()}")
 
     def test_a_revoked_consumer_stops_and_stays_out(self):
@@ -53,7 +60,7 @@ class RevocationTest(ProductionTest):
 
         kubectl("-n", "shop", "annotate", "kafkauser/shop.api", "penstock.dev/revoke=leak")
         kubectl("-n", "shop", "wait", "kafkauser/shop.api", "--for=jsonpath={.status.lastHandledRevocation}=leak")
-        wait_until(lambda: leaked.process.poll() is not None, READY_SECONDS, lambda: f"the consumer exits: {leaked.errors.read_text()}")
+        leaked.wait_until_stopped()
         self.assertIn("Authentication failed", leaked.errors.read_text())
         renewed = Consumer(self, pod, "shop", "shop.api")
         self.send("after", other, renewed)
@@ -67,9 +74,11 @@ class RevocationTest(ProductionTest):
         self.assertIn("Authentication failed", retry.stdout + retry.stderr)
 
         kubectl("-n", "shop", "delete", "kafkauser/shop.api")
-        wait_until(lambda: renewed.process.poll() is not None, READY_SECONDS, lambda: f"the consumer exits: {renewed.errors.read_text()}")
+        renewed.wait_until_stopped()
         self.send("deleted", other)
         self.assertEqual(set(leaked.records()), {"before"})
+        self.assertNotIn("deleted", renewed.records())
+        self.assertNotIn("uthenticat", other.errors.read_text())
 
 
 if __name__ == "__main__":

@@ -138,7 +138,8 @@ class PenstockSourceTest(MirrorTest):
         for name in ("delete.retention.ms", "retention.ms"):
             self.source.set_config("profiles", name, "999999999")
         wait_until(lambda: self.standby.config("profiles", "retention.ms") == "999999999", WAIT_SECONDS, "the configs are synchronized")
-        self.mirror("update", "old", "--bytes-per-second", "100000000")
+        # The command fails if the topic has already stopped when it reads the status.
+        self.mirror("update", "old", "--bytes-per-second", "100000000", status=None)
         self.wait_reason("profiles", "SourceDataLost")
 
     def test_a_deleted_mirror_does_not_recreate_a_topic(self):

@@ -16,7 +16,8 @@ INPUT_BYTES_MAX = 8192
 # An input that takes this long counts as a hang.
 INPUT_SECONDS_MAX = 60
 MEMORY_MB_MAX = 3000
-LOG_LINES_SHOWN = 80
+LOG_LINES_SHOWN = 60
+LEAK_SUPPRESSIONS = pathlib.Path(__file__).resolve().parents[1] / "support/lsan.supp"
 
 
 def report_coverage(log: str, pattern: str) -> None:
@@ -49,15 +50,19 @@ def main() -> int:
         shutil.copy(seed, corpus / f"{seed.parent.name}-{seed.name}")
     command = [str(options.program), f"-max_total_time={options.seconds}", f"-max_len={INPUT_BYTES_MAX}", f"-timeout={INPUT_SECONDS_MAX}",
                f"-rss_limit_mb={MEMORY_MB_MAX}", f"-artifact_prefix={findings}/", "-print_funcs=0",
+               "-detect_leaks=0",  # Leaks are checked once, at exit. Some targets keep state between inputs.
                f"-print_coverage={int(bool(options.coverage))}", str(corpus)]
-    environment = {**os.environ, "PENSTOCK_FUZZ_WRITE_SEEDS": str(corpus), "UBSAN_OPTIONS": "print_stacktrace=1"}
+    environment = {**os.environ, "PENSTOCK_FUZZ_WRITE_SEEDS": str(corpus), "UBSAN_OPTIONS": "print_stacktrace=1",
+                   "LSAN_OPTIONS": f"suppressions={LEAK_SUPPRESSIONS}"}
     log_path = options.program.with_suffix(".log")
     with log_path.open("w") as output:
         status = subprocess.run(command, stdout=output, stderr=output, env=environment).returncode
     log = log_path.read_text(errors="replace")
     done = re.search(r"^#(\d+)\s+DONE\s+cov: (\d+)", log, re.M)
     if status != 0 or not done:
-        print("\n".join(line[:300] for line in log.splitlines()[-LOG_LINES_SHOWN:]))
+        report = re.search(r"^.*(FATAL|runtime error|Assertion|ERROR: |terminate called)", log, re.M)
+        lines = log[report.start():].splitlines()[:LOG_LINES_SHOWN] if report else log.splitlines()[-LOG_LINES_SHOWN:]
+        print("\n".join(line[:300] for line in lines))
         print(f"{name} FAILED with status {status}. The whole log is {log_path}, and the input is in {findings}.")
         return 1
     result = f"{name}: {int(done[1]):,} inputs in {options.seconds} s reached {int(done[2]):,} edges, and found nothing."

@@ -40,8 +40,9 @@ class IsrTest : public ::testing::Test {
   void follower(int id, std::int64_t offset) { partition_->on_follower_fetch(fetch_of(id, offset), now_); }
   std::vector<int> proposed() {
     std::vector<int> ids;
-    proposal_ = partition_->take_isr_proposal();
-    if (!proposal_) return ids;
+    auto taken = partition_->take_isr_proposal();
+    if (!taken) return ids;
+    proposal_ = std::move(taken);
     for (const IsrMember& member : proposal_->isr) ids.push_back(member.id.value());
     return ids;
   }

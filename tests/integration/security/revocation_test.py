@@ -79,7 +79,8 @@ class Revocation(LocalClusterTest):
         self.create(lost + names("rotated"))
         secrets = {name: self.secret(name) for name in lost + names("rotated")}
         secrets["by-hand"] = self.sign_by_hand("deleted-certificate")
-        connections = {name: wait_until(lambda one=one: self.connect(one), READY_SECONDS, name) for name, one in secrets.items()}
+        # The broker's certificate includes localhost only after the operator has seen its pod.
+        connections = {name: wait_until(lambda one=one: self.try_connect(one), READY_SECONDS, name) for name, one in secrets.items()}
 
         for name in names("rotated"):
             self.annotate(name, "penstock.dev/rotate")
@@ -101,12 +102,12 @@ class Revocation(LocalClusterTest):
         self.kill("penstock-operator")
         del self.processes["penstock-operator"]
         self.kill_broker(0)
-        wait_until(lambda: self.is_serving(secrets["by-hand"]), READY_SECONDS, "the broker has restarted")
+        wait_until(lambda: self.try_connect(secrets["by-hand"]), READY_SECONDS, "the broker has restarted")
         self.assertEqual([name for name in lost if self.connect(secrets[name])], [])
         for secret in [*successors, secrets["rotated-certificate"]]:
             self.assertTrue(self.connect(secret))
 
-    def is_serving(self, secret):
+    def try_connect(self, secret):
         try:
             return self.connect(secret)
         except (ConnectionError, ssl.SSLError):

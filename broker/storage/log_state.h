@@ -101,7 +101,7 @@ struct LogState {
   base::Result<> recover_segments();
   void check_gap(Offset next_base);
   base::Result<> recover_active(const Segment& segment, Offset limit);  // Offsets from `limit` on are bad.
-  base::Result<std::string> scan_active(const Segment& segment, Offset limit);
+  base::Result<std::optional<std::string>> scan_active(const Segment& segment, Offset limit);
   base::Result<> cut_active(std::int64_t file_bytes, const std::string& reason);
   base::Result<> rebuild_producers(Offset snapshot_max);
 };

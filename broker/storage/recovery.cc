@@ -218,16 +218,16 @@ base::Result<> LogState::recover_active(const Segment& segment, Offset limit) {
   producers_known_until = active.producers_known_until(producers_known_until);
   while (true) {
     const std::int64_t from = active.scan_from();
-    TRY_ASSIGN(const std::string damage, scan_active(segment, limit));
-    if (damage.empty()) return {};
-    if (from == 0 || active.size_bytes() > from) return cut_active(segment.size_bytes(), damage);
+    TRY_ASSIGN(const auto damage, scan_active(segment, limit));
+    if (!damage) return {};
+    if (from == 0 || active.size_bytes() > from) return cut_active(segment.size_bytes(), *damage);
     // The first batch is damaged, and only the batch before it tells where the log ends.
     active.drop_last_index_entry();
   }
 }
 
-// Adds the batches from the last index entry on. Returns why it stopped before the segment's end, or "".
-base::Result<std::string> LogState::scan_active(const Segment& segment, Offset limit) {
+// Adds the batches from the last index entry on. If it stops before the segment's end, it returns why.
+base::Result<std::optional<std::string>> LogState::scan_active(const Segment& segment, Offset limit) {
   const bool is_crc_checked = !options.is_clean;
   const std::int64_t from = active.scan_from();
   BatchScanner scanner(*active.file(), from, segment.size_bytes(),
@@ -241,7 +241,7 @@ base::Result<std::string> LogState::scan_active(const Segment& segment, Offset l
       if (header.error().code() != Errc::kCorrupt) return base::fail(header.error());
       return header.error().what();
     }
-    if (!*header) return std::string();
+    if (!*header) return std::optional<std::string>();
     kafka::RecordBatchView batch = **header;
     const bool is_indexed = scanner.position() == from && from > 0;
     if (batch.base_offset() < expected || batch.last_offset() >= limit ||

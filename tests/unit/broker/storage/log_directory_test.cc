@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <regex>
 #include <set>
 
 #include "broker/storage/file_batch.h"
@@ -340,9 +339,11 @@ TEST(LogDirectory, AStrayStaysThroughRestartsAndTheNextIsKeptBesideIt) {
   }
   EXPECT_EQ(strays.size(), 3U);
   // The form that Kafka takes: "<topic>-<n>.<unique>-stray".
-  const std::regex form(R"(/data/or-ders-3\.[^.\s]+-stray)");
+  const std::string prefix = "/data/or-ders-3.";
   for (const std::string& stray : strays) {
-    EXPECT_TRUE(std::regex_match(stray, form)) << stray;
+    ASSERT_TRUE(stray.starts_with(prefix) && stray.ends_with("-stray")) << stray;
+    EXPECT_NE(stray, prefix + "-stray");
+    EXPECT_EQ(stray.find_first_of(". \t\n", prefix.size()), std::string::npos) << stray;
     EXPECT_TRUE(disk.exists(stray + "/00000000000000000000.log"));
   }
 }

@@ -1,5 +1,6 @@
 // What is said of a resource has bounds, however much is wrong, and however large the cluster is.
-#include <regex>
+#include <algorithm>
+#include <cctype>
 
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
@@ -28,7 +29,8 @@ TEST(Report, WhateverIsWrongIsToldInFewWords) {
   int told = 0;
   for (const Json& event : world.kube.all(kube::kEventKind)) {
     const std::string reason = event["reason"];
-    EXPECT_TRUE(std::regex_match(reason, std::regex("([A-Z][a-z0-9]*)+"))) << reason;
+    EXPECT_TRUE(reason[0] >= 'A' && reason[0] <= 'Z') << reason;
+    EXPECT_TRUE(std::ranges::all_of(reason, [](unsigned char c) { return std::isalnum(c); })) << reason;
     EXPECT_FALSE(event["involvedObject"]["uid"].get<std::string>().empty());
     EXPECT_LE(event["message"].get<std::string>().size(), 1'024u);
     // Throws when a character is cut in half.

@@ -12,6 +12,9 @@ BOOT_ID = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text().strip()
 KUBECTL = """
 case "$*" in
   "config current-context") echo "$CURRENT" ;;
+  *"get nodes"*metadata.name*) echo "${NODE:-dev-control-plane}" ;;
+  *"get pvc"*) printf %s "$VOLUMES" ;;
+  *"get kafkatopics"*) printf %s "$TOPIC" ;;
   *bootID*) echo "$BOOT_ID" ;;
   *kubeletVersion*) echo "$KUBELET" ;;
   *"get nodes"*minikube*) echo "$MINIKUBE" ;;
@@ -30,7 +33,7 @@ class DeployTest(unittest.TestCase):
         (self.root / "manifests").symlink_to(ROOT / "manifests")
         (self.root / "bin").mkdir()
         self.fake("bin/kubectl", KUBECTL)
-        self.fake("bin/kind", '[ "$1" != get ] || echo dev')
+        self.fake("bin/kind", '[ "$*" != "get nodes --name dev" ] || echo dev-control-plane')
         self.fake("bin/sudo", '"$@"')
         for name in ("bin/minikube", "bin/k3s", "bin/buildah", "scripts/image", "scripts/install-deps"):
             self.fake(name, "")
@@ -67,13 +70,22 @@ class DeployTest(unittest.TestCase):
                 ("is not kind", (), {"CURRENT": "production"}),
                 ("is not kind", ("--registry", "registry.example.com"), {"CURRENT": "production"}),
                 ("is not kind", (), {"CURRENT": "kind-elsewhere"}),
+                ("is not kind", (), {"CURRENT": "kind-dev", "NODE": "remote"}),
                 ("is not kind", (), {"CURRENT": "default", "KUBELET": "v1.34.1+k3s1"}),
                 ("that architecture", (), {"CURRENT": "kind-dev", "ARCHITECTURE": "s390x"}),
                 ("no default StorageClass", (), {"CURRENT": "kind-dev", "DEFAULT_CLASS": "false"}),
-                ("did not install", (), {"CURRENT": "kind-dev", "OPERATORS": "penstock-system \n"})):
+                ("did not install", (), {"CURRENT": "kind-dev", "OPERATORS": "other default \npenstock-operator kafka \n"})):
             output, calls = self.deploy(*arguments, status=1, **variables)
             self.assertIn(message, output)
             self.assertNotRegex(calls, r"apply|\nimage |buildah")
+
+    def test_the_example_takes_over_no_volume_and_no_topic(self):
+        output, calls = self.deploy(status=1, CURRENT="kind-dev", VOLUMES="persistentvolumeclaim/data-demo-0")
+        self.assertIn("the PVCs of a deleted cluster", output)
+        self.assertNotIn("manifests/examples", calls)
+        _, calls = self.deploy(CURRENT="kind-dev", TOPIC="kafkatopic.penstock.dev/test")
+        self.assertIn("examples/cluster.yaml", calls)
+        self.assertNotIn("examples/topic.yaml", calls)
 
     def test_a_mistyped_option_is_refused(self):
         for arguments in (("--contxt", "a"), ("--context",), ("--context", "--registry"), ("--registry", "https://registry.example.com")):

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/kube/object/conditions.h"
+#include "operator/kube/object/container_status.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -16,12 +17,11 @@ std::string find_container_failure(const Json& pod) {
     for (const Json& container : kube::list_at(pod, path)) {
       const std::string name = kube::text_at(container, "/name");
       const std::string reason = kube::text_at(container, "/state/waiting/reason");
-      const Json& last = kube::object_at(container, "/lastState/terminated");
-      if (reason == "CrashLoopBackOff" && !last.empty()) {
+      if (const Json* last = kube::crash_loop_termination(container); last != nullptr && !last->empty()) {
         return fmt::format(
             "Container {0} of pod {1} keeps exiting with code {2} ({3}). Read its log with: "
             "kubectl -n {4} logs {1} -c {0} --previous",
-            name, kube::name_of(pod), kube::number_at(last, "/exitCode", 0), kube::text_at(last, "/reason"),
+            name, kube::name_of(pod), kube::number_at(*last, "/exitCode", 0), kube::text_at(*last, "/reason"),
             kube::namespace_of(pod));
       }
       if (reason == "CrashLoopBackOff" || reason.contains("Err") || reason.contains("Image"))

@@ -11,6 +11,7 @@
 #include "operator/cluster/cluster_context.h"
 #include "operator/controller/nodes.h"
 #include "operator/kube/object/conditions.h"
+#include "operator/kube/object/container_status.h"
 #include "operator/kube/object/rfc3339.h"
 
 namespace penstock::reconcile {
@@ -38,8 +39,8 @@ std::string why_waiting(const Json& status) {
     return name +
            " was OOMKilled because it exceeded its memory limit. Raise that limit in spec.resources, or in "
            "the pool's resources if it has its own";
-  if (reason == "CrashLoopBackOff") {
-    const std::int64_t code = kube::number_at(status, "/lastState/terminated/exitCode", 0);
+  if (const Json* last = kube::crash_loop_termination(status)) {
+    const std::int64_t code = kube::number_at(*last, "/exitCode", 0);
     return name + " is in CrashLoopBackOff with exit code " + std::to_string(code) +
            ". Check its log with kubectl logs --previous";
   }

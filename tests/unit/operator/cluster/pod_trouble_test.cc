@@ -31,6 +31,9 @@ TEST(PodTrouble, SaysWhatSchedulerAndKubeletSay) {
                 "lastState":{"terminated":{"exitCode":2}}}]})",
                 "Pod demo-1: container broker is in CrashLoopBackOff with exit code 2. Check its log with "
                 "kubectl logs --previous"},
+           Case{R"({"containerStatuses":[{"name":"broker","lastState":{"terminated":{"exitCode":2}},"state":
+                {"terminated":{"exitCode":3,"startedAt":"2027-01-04T05:00:00Z","finishedAt":"2027-01-04T05:00:01Z"}}}]})",
+                "Pod demo-1: container broker is in CrashLoopBackOff with exit code 3."},
            Case{R"({"initContainerStatuses":[{"name":"a",
                 "state":{"waiting":{"reason":"CreateContainerConfigError","message":"secret \"x\" not found"}}}]})",
                 "Pod demo-1: container a: CreateContainerConfigError: secret \"x\" not found"},

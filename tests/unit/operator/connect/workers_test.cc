@@ -1,4 +1,5 @@
 #include "operator/connect/worker_config.h"
+#include "operator/connect/worker_health.h"
 #include "tests/unit/operator/connect/connect_world.h"
 
 namespace penstock::reconcile::workers_test {
@@ -214,6 +215,20 @@ TEST(WorkerConfig, GivesEveryClientTheCredentialsAndKeepsTheUsersLists) {
   EXPECT_FALSE(worker_files("n", resources::parse_connect_spec(with_own_provider), {})
                    .at("worker-n.properties")
                    .contains("allowed.paths"));
+}
+
+TEST(KafkaConnect, ACrashLoopIsReportedBetweenItsBackoffs) {
+  const Json set = Json::parse(R"({"spec":{"replicas":1}})");
+  const Json failing = Json::parse(R"({"status":{"initContainerStatuses":[{"name":"plugin-a",
+      "lastState":{"terminated":{"exitCode":1}},"state":{"terminated":
+      {"exitCode":1,"startedAt":"2027-01-04T05:00:00Z","finishedAt":"2027-01-04T05:00:00Z"}}}]}})");
+  EXPECT_EQ(judge_workers(set, {&failing}).reason, "WorkersFailing");
+  for (const char* change : {R"({"lastState":null})", R"({"state":{"terminated":{"exitCode":0}}})",
+                             R"({"state":{"terminated":{"finishedAt":"2027-01-05T05:00:00Z"}}})"}) {
+    Json pod = failing;
+    pod["status"]["initContainerStatuses"][0].merge_patch(Json::parse(change));
+    EXPECT_EQ(judge_workers(set, {&pod}).reason, "WorkersStarting") << change;
+  }
 }
 
 }  // namespace

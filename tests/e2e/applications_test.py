@@ -39,6 +39,8 @@ class ApplicationsTest(ProductionTest):
 
     def deployment_with_runtimes(self, programs):
         deployment = yaml.safe_load((EXAMPLES / "deployment.yaml").read_text())
+        # During a rolling update, the previous pod could consume the new pod's order.
+        deployment["spec"]["strategy"] = {"type": "Recreate"}
         pod = deployment["spec"]["template"]["spec"]
         container = pod["containers"][0]
         container["image"] = "localhost/node-helper:1"

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/rebalance/reassignment.h"
+#include "operator/resources/desired/plan.h"
 #include "operator/topic/move_limits.h"
 #include "operator/topic/topic_context.h"
 
@@ -39,6 +40,22 @@ aio::Task<base::Result<>> read_moves(TopicContext& context, TopicState& state) {
   co_return co_await add_running_moves(*context.admin, context.topic_name, state);
 }
 
+// A broker stays registered while its pod terminates, after its StatefulSet has shrunk. A copy to it would
+// make the operator start it again.
+std::set<std::int32_t> leaving_brokers(const Deps& deps, const resources::KafkaCluster& cluster,
+                                       std::int32_t node_id_base) {
+  std::set<std::int32_t> ids = going_brokers(deps, cluster, node_id_base);
+  for (const Json* pod : broker_pods(deps, cluster.meta.ns, cluster.meta.name)) {
+    const auto node = resources::node_of_pod(cluster.meta, node_id_base, *pod);
+    if (!node) continue;
+    const auto pool = std::ranges::find(cluster.pools, node->pool, &resources::Pool::name);
+    const Json& set = find_set(deps, cluster.meta, node->pool);
+    if (pool == cluster.pools.end() || !set.is_object()) continue;
+    if (node->ordinal >= resources::read_plan(set).first + pool->replicas) ids.insert(node->id);
+  }
+  return ids;
+}
+
 }  // namespace
 
 BalanceRequest move_limits_of(const Deps& deps, const std::string& ns, const std::string& cluster_name) {
@@ -50,7 +67,7 @@ BalanceRequest move_limits_of(const Deps& deps, const std::string& ns, const std
   return {.bytes_per_second = cluster->balancing.bytes_per_second,
           .hard_limit_name = cluster->balancing.hard_limit_name(),
           .moves_max = static_cast<std::size_t>(cluster->balancing.moves_max),
-          .leaving = going_brokers(deps, *cluster, identity ? identity->node_id_base : 0)};
+          .leaving = leaving_brokers(deps, *cluster, identity ? identity->node_id_base : 0)};
 }
 
 // The moves of a topic that is not settled; those of all topics at every pass would be too much to ask.

@@ -82,7 +82,7 @@ class LagTest(unittest.TestCase):
         with kafka_wire.Connection(self.broker.port) as connection:
             for name in names:
                 connection.ask(kafka_schema.encode_request("OffsetCommit", 5, {"GroupId": name, "Topics": topics}))
-        hours, gaps = self.hours("describe", "crowd-worst", *names)
+        hours, gaps = self.hours("describe", "crowd-worst", *names, "--timeout", "120")
         self.assertEqual((hours["crowd-worst"], gaps), ((9, False), ["only the 1000 committed offsets with the largest lag were queried"]))
 
     def test_the_right_to_describe_is_needed_and_enough(self):

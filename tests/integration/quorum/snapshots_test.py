@@ -27,7 +27,13 @@ def offset(name):
 
 
 def first_segment(node):
-    return min(offset(path.stem) for path in (node.data / METADATA).glob("*.log"))
+    """The offset of the first segment. While a snapshot replaces the log, there can be no segment."""
+    return min((offset(path.stem) for path in (node.data / METADATA).glob("*.log")), default=0)
+
+
+def wait_for_log_start(node, beyond, what):
+    """A node may still be fetching the snapshot when a tool lists the new topics, because the tool can ask any broker."""
+    wait_until(lambda: first_segment(node) > beyond, 60, what)
 
 
 class SnapshotsTest(unittest.TestCase):
@@ -70,7 +76,7 @@ class SnapshotsTest(unittest.TestCase):
         # An empty node.
         broker.start()
         wait_until(lambda: set(topics(broker, "--list").stdout.split()) == {"a", "c", "d"}, 30, "the topics at node 2")
-        self.assertGreater(first_segment(broker), 0, "the log of node 2 begins at the snapshot that it was sent")
+        wait_for_log_start(broker, 0, "the log of node 2 begins at the snapshot that it was sent")
         topics(broker, "--create", "--topic", "both", "--partitions", "6", "--replication-factor", "2")
         wait_until(lambda: len(list(broker.data.glob("both-*"))) == 6, 30, "node 2 has replicas")
         # It is away, its process as it is, until what comes next in its log is gone at the leader.
@@ -93,7 +99,7 @@ class SnapshotsTest(unittest.TestCase):
         except AssertionError as error:
             error.add_note(f"Node 2 has the exit status {broker.process.poll()}, and this log:\n{broker.log_tail()}")
             raise
-        self.assertGreater(first_segment(broker), began, "the log of node 2 begins anew")
+        wait_for_log_start(broker, began, "the log of node 2 begins anew")
         # A snapshot does not say why a topic is missing: Kafka deletes what it had of it, ours keeps it as a stray.
         wait_until(lambda: all(path.name.endswith(("-delete", "-stray")) for path in broker.data.glob("both-*")), 30,
                    "node 2 has no replicas of topics that no record told it to remove")
@@ -123,7 +129,7 @@ class SnapshotsTest(unittest.TestCase):
         lost.start()
         wait_until(lambda: {"a", "b", "c", "d", "e"} <= set(topics(lost, "--list").stdout.split()), 60,
                    "the topics at the node that lost its disk")
-        self.assertGreater(first_segment(lost), 0)
+        wait_for_log_start(lost, 0, "the log of the node that lost its disk begins at a snapshot")
         rows = quorum("--bootstrap-server", cluster.nodes[1].bootstrap, "describe", "--replication").splitlines()
         self.assertIn(str(lost.node_id), {row.split()[0] for row in rows if row.strip().endswith("Observer")})
         for node in cluster.nodes.values():

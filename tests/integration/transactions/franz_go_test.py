@@ -17,6 +17,9 @@ from outbox import HAS_GO, ROOT, TOOLS  # noqa: E402
 MODULE = ROOT / "tests/integration/transactions/franz_go"
 TEST = ("go", "test", "github.com/twmb/franz-go/pkg/kgo", "-count=1", "-v", "-timeout", "600s")
 OVERRIDES = {"default.replication.factor": "3", "min.insync.replicas": "2"}
+# This test stops polling after it has seen two topics, and then requires two particular ones. On a real broker, it also subscribes to
+# __consumer_offsets, so it fails whenever that topic arrives first. tests/integration/groups/same_as_kafka_test.py covers the feature.
+RACY_TEST = "Test848RegexBrokerResolves"
 
 
 @unittest.skipUnless(HAS_GO, "there is no Go")
@@ -25,7 +28,8 @@ class FranzGoTest(unittest.TestCase):
         self.run_suite("-run", "TestTxnEtl", KGO_TEST_CHAOS="1")
 
     def test_its_whole_suite_passes(self):
-        self.run_suite(KGO_TEST_RECORDS="50000")
+        print(f"Not run, because it depends on the order of fetch responses: {RACY_TEST}")
+        self.run_suite("-skip", f"^{RACY_TEST}$", KGO_TEST_RECORDS="50000")
 
     def run_suite(self, *arguments, **variables):
         directory = tempfile.mkdtemp(prefix="penstock-test-")

@@ -21,6 +21,7 @@ def arguments(bootstrap, source, partition, target, transactional_id, size, time
 
 class Copier(verifiable.Tool):
     """Ends when it has copied what there was when it began."""
+    errors = None  # The test's output shows why a copier failed.
 
     def __init__(self, broker, source, partition, target, transactional_id, size=50, timeout_ms=10_000):
         self.remaining = None
@@ -36,4 +37,6 @@ class Copier(verifiable.Tool):
         self.remaining = event.get("remaining", self.remaining)
 
     def is_done(self):
-        return self.process.poll() == 0
+        status = self.process.poll()
+        assert not status, f"the copier exited with status {status}"
+        return status == 0

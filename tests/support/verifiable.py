@@ -10,10 +10,11 @@ import penstock
 
 class Tool:
     """One such tool as a process. Subclasses say in heard() what an event means to them."""
+    errors = subprocess.DEVNULL
 
     def __init__(self, name, broker, *arguments):
         self.process = subprocess.Popen(self.command(name, broker, *arguments), stdout=subprocess.PIPE,
-                                        stderr=subprocess.DEVNULL, text=True)
+                                        stderr=self.errors, text=True)
         self.reader = threading.Thread(target=self._read)
         self.reader.start()
 

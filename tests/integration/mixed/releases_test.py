@@ -73,7 +73,17 @@ class ReleasesTest(unittest.TestCase):
         self.create_topic(node, f"step-{len(self.topics)}")
         for topic in (*TOPICS, *INTERNAL.values()):
             wait_isr(node, topic, set(NODES))
-        self.clients.wait_delivered(self.clients.progress()["acknowledged"] + 10)
+        try:
+            self.clients.wait_delivered(self.clients.progress()["acknowledged"] + 10)
+        except (AssertionError, BrokenPipeError) as error:
+            error.add_note(self.describe_stall(node))
+            raise
+
+    def describe_stall(self, node):
+        """Shows whose coordinator holds the transaction. That of Kafka 3.7 can stall by itself: see docs/migrating/kafka.md."""
+        listed = tool("kafka-transactions", node, "list", check=False)
+        logs = [f"Node {number} ({type(each).__name__}):\n{each.log_tail()}" for number, each in self.cluster.nodes.items()]
+        return "\n".join([listed.stdout, listed.stderr, *logs])
 
     def check_nothing_is_lost(self):
         acknowledged = self.clients.progress("stop")["acknowledged"]

@@ -54,7 +54,8 @@ class TransactionsTest(unittest.TestCase):
             node = self.cluster.hand_over(number).start()
             wait_isr(node, TARGET, {1, 2, 3})
             for copier in copiers:
-                wait_until(copier.is_done, 120, f"everything is copied after node {number} has changed hands")
+                wait_until(copier.is_done, 120, lambda one=copier, number=number:
+                           f"everything is copied after node {number} has changed hands ({one.remaining} records remain)")
         for node in self.cluster.nodes.values():
             copied = [value for partition in range(PARTITIONS) for value in committed(node, TARGET, partition)]
             self.assertEqual(len(copied), len(self.written))

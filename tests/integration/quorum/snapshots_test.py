@@ -99,7 +99,7 @@ class SnapshotsTest(unittest.TestCase):
         except AssertionError as error:
             error.add_note(f"Node 2 has the exit status {broker.process.poll()}, and this log:\n{broker.log_tail()}")
             raise
-        wait_for_log_start(broker, began, "the log of node 2 begins anew")
+        wait_for_log_start(broker, began, "the log of node 2 starts at a newer snapshot")
         # A snapshot does not say why a topic is missing: Kafka deletes what it had of it, ours keeps it as a stray.
         wait_until(lambda: all(path.name.endswith(("-delete", "-stray")) for path in broker.data.glob("both-*")), 30,
                    "node 2 has no replicas of topics that no record told it to remove")

@@ -49,7 +49,8 @@ class KarapaceTest(unittest.TestCase):
             karapace = subprocess.Popen([KARAPACE, "-m", "karapace"], env={**os.environ, **variables}, cwd=self.reader.folder,
                                         stdout=output, stderr=output)
         self.addCleanup(self.enterContext(karapace).kill)
-        status, printed = self.reader.type(f'penstock() {{ command penstock "$@" {options}; }}\n{code_in("sh")[-1]}')
+        [session] = [text for text in code_in("sh") if "penstock consume" in text]
+        status, printed = self.reader.type(f'penstock() {{ command penstock "$@" {options}; }}\n{session}')
         self.assertEqual((status, printed.strip()), (0, code_in("text")[-1].strip()), log.read_text()[-5000:])
         self.assertNotIn("AUTHORIZATION_FAILED", log.read_text())
         described = self.shell(f"kafka-topics.sh --describe --topic _schemas {options}")

@@ -26,14 +26,14 @@ def offset(name):
     return int(name.split("-")[0])
 
 
-def first_segment(node):
-    """The offset of the first segment. While a snapshot replaces the log, there can be no segment."""
-    return min((offset(path.stem) for path in (node.data / METADATA).glob("*.log")), default=0)
+def segment_offsets(node):
+    """While a snapshot replaces the log, there can be no segment."""
+    return [offset(path.stem) for path in (node.data / METADATA).glob("*.log")]
 
 
 def wait_for_log_start(node, beyond, what):
     """A node may still be fetching the snapshot when a tool lists the new topics, because the tool can ask any broker."""
-    wait_until(lambda: first_segment(node) > beyond, 60, what)
+    wait_until(lambda: min(segment_offsets(node), default=0) > beyond, 60, what)
 
 
 class SnapshotsTest(unittest.TestCase):
@@ -80,7 +80,7 @@ class SnapshotsTest(unittest.TestCase):
         topics(broker, "--create", "--topic", "both", "--partitions", "6", "--replication-factor", "2")
         wait_until(lambda: len(list(broker.data.glob("both-*"))) == 6, 30, "node 2 has replicas")
         # It is away, its process as it is, until what comes next in its log is gone at the leader.
-        began = first_segment(broker)
+        began = min(segment_offsets(broker))
         end = max(offset(name) for name in snapshots(leader) + snapshots(broker))
         broker.process.send_signal(signal.SIGSTOP)
         try:

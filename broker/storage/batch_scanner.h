@@ -36,9 +36,10 @@ class BatchScanner {
   std::int64_t position() const { return position_; }
   std::int64_t next_position() const { return next_; }
 
- private:
+  // Returns `wanted` bytes, or fewer at the end of the range. They are valid until the next call.
   base::Result<base::ByteSpan> bytes_at(std::int64_t position, std::size_t wanted);
 
+ private:
   base::File& file_;
   const std::int64_t end_;
   const std::size_t window_bytes_;

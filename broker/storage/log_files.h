@@ -45,6 +45,9 @@ constexpr std::string_view kMissingRecordsFile = "missing-records";
 struct SegmentFiles {
   // They are no longer this segment's, or about to be so. Set under LogFiles::mutex.
   std::atomic<bool> is_gone = false;
+  // This process wrote or verified the batches from this position on, and no read has found them evicted from
+  // the page cache. Earlier batches are verified whenever they are read.
+  std::atomic<std::int64_t> trusted_from = INT64_MAX;
   // The rest under LogFiles::mutex.
   bool is_sealed = false;  // Its .log has the blocks that it needs and no more.
   // One more than there are entries on disk; 0: none. A job made earlier may run later; it has fewer.

@@ -166,7 +166,7 @@ struct RecoveryReport {
   std::int64_t dropped_bytes = 0;
   // Whole, valid batches lie behind the bad one: not a torn tail but damage in the middle.
   bool is_mid_log = false;
-  // A sealed segment lost batches, or its transaction index cannot be rebuilt.
+  // A segment has lost or corrupt batches, or its transaction index cannot be rebuilt.
   bool needs_repair = false;
 };
 

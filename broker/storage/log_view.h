@@ -14,6 +14,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <vector>
@@ -21,6 +22,8 @@
 #include "broker/storage/segment_list.h"
 
 namespace penstock::storage {
+
+class LeaderEpochCache;
 
 struct LogView {
   SegmentList sealed_segments;
@@ -33,6 +36,8 @@ struct LogView {
   std::uint64_t generation = 0;
   // The log was never compacted, so a missing offset is corruption.
   bool is_gapless = false;
+  // Reads compare the leader epoch of a batch with this history, which may be null.
+  std::shared_ptr<const LeaderEpochCache> epochs{};
 
   // All but the active one.
   std::span<const SegmentPtr> sealed() const { return sealed_segments.all(); }

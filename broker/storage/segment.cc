@@ -182,7 +182,7 @@ base::Result<> Segment::renew_aborted(const AbortedList& aborted) const {
 // A time index that lost its last entries looks intact, and would make retention delete the segment too
 // early. Only the batches behind its last entry can show that. With ascending timestamps there are few of
 // them.
-base::Result<bool> Segment::has_newer_batch(const TimeIndex& times) const {
+base::Result<bool> Segment::is_time_index_wrong(const TimeIndex& times) const {
   if (memory().are_times_verified) return false;
   // Nothing is cached: a lookup by time checks many segments that it does not read.
   auto opened = open_file();
@@ -212,7 +212,7 @@ base::Result<TimeIndex> Segment::times() const {
     bool is_intact = false;
     TimeIndex times = TimeIndex::decode(base_, *content, &is_intact);
     if (is_intact) {
-      TRY_ASSIGN(const bool is_truncated, has_newer_batch(times));
+      TRY_ASSIGN(const bool is_truncated, is_time_index_wrong(times));
       if (!is_truncated) return times;
     }
   }
@@ -267,7 +267,7 @@ base::Result<std::int64_t> Segment::newest_ms() const {
       const TimeIndex times = TimeIndex::decode(base_, *content, &is_intact);
       newest = times.last_timestamp();
       if (is_intact && newest >= 0) {
-        TRY_ASSIGN(const bool is_truncated, has_newer_batch(times));
+        TRY_ASSIGN(const bool is_truncated, is_time_index_wrong(times));
         is_intact = !is_truncated;
       }
     }

@@ -146,7 +146,7 @@ class Segment {
   base::Result<std::shared_ptr<base::File>> open_file() const;
   base::Result<SegmentContents> rebuild_indexes(std::shared_ptr<base::File> file) const;
   base::Result<std::optional<std::int64_t>> scan_newest() const;
-  base::Result<bool> has_newer_batch(const TimeIndex& times) const;
+  base::Result<bool> is_time_index_wrong(const TimeIndex& times) const;
 
   const std::shared_ptr<LogFiles> log_;
   const std::shared_ptr<SegmentFiles> files_;

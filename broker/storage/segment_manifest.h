@@ -32,6 +32,8 @@ struct ManifestEntry {
   std::int64_t size_bytes = 0;
   // The number of entries in the segment's transaction index.
   std::int64_t aborted_count = 0;
+  // The CRC-32C of those entries, or -1 if it is not known.
+  std::int64_t aborted_crc = -1;
   // The log end offset and its epoch. Only the entry of the active segment has them.
   kafka::Offset end{-1};
   kafka::LeaderEpoch epoch{-1};

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/properties.h"
+#include "base/config.h"
 
 namespace penstock::kafka {
 

@@ -257,7 +257,9 @@ aio::Task<base::Result<>> LogCleaner::plan_and_clean(const Assignment& assignmen
       .map_bytes_max = assignment.limits.map_bytes_max,
       .map_load_max = assignment.limits.map_load_max,
       .hash_key = hash_key_,
-      .retain_deletions_from = partition.slowest_follower_offset(set.reactor().now()),
+      .retain_deletions_from = partition.role() == replication::Role::kLeader
+                                   ? partition.as_leader()->slowest_follower_offset(set.reactor().now())
+                                   : kafka::Offset{INT64_MAX},
       .free_bytes = hooks_.free_bytes};
   if (set.is_full()) options.headroom_bytes_max = kFullDiskHeadroomBytes;
   const std::uint64_t generation = view.generation;

@@ -27,7 +27,7 @@ std::unexpected<base::Error> changed() {
 std::vector<ReplicaAddress> LogMender::others(const Partition& partition, const PeersPtr& peers) const {
   std::vector<kafka::NodeId> nodes;
   if (partition.role() == Role::kFollower) nodes = {partition.leader()};
-  if (partition.role() == Role::kLeader) nodes = partition.isr_state().isr();
+  if (partition.role() == Role::kLeader) nodes = partition.as_leader()->isr().isr();
   std::vector<ReplicaAddress> found;
   for (const kafka::NodeId node : nodes) {
     const Peer* peer = node == self_ || peers == nullptr ? nullptr : peers->find(node);

@@ -4,28 +4,16 @@ namespace penstock::replication {
 
 using kafka::ErrorCode;
 
-void CommitWaits::add_commit(Partition& partition, AppendOutcome& outcome) {
-  if (partition.is_committed(outcome.end_offset)) {
-    outcome.error = partition.commit_verdict();
-    return;
-  }
-  partition.wait_commit(waiters_.emplace_back(*this, outcome));
+bool CommitWaits::add_write(Leader& leader, std::int16_t acks, AppendOutcome& outcome) {
+  if (leader.acknowledgements().try_answer(acks, outcome, reactor_.now())) return false;
+  leader.acknowledgements().wait(acks, waiters_.emplace_back(*this, outcome));
   ++pending_;
+  return true;
 }
 
-void CommitWaits::add_flush(Partition& partition, AppendOutcome& outcome) {
-  partition.wait_flush(waiters_.emplace_back(*this, outcome));
-  ++pending_;
-}
-
-void CommitWaits::add_replication(Partition& partition, AppendOutcome& outcome) {
-  partition.wait_replicated(waiters_.emplace_back(*this, outcome));
-  ++pending_;
-}
-
-void CommitWaits::add_low_watermark(Partition& partition, AppendOutcome& outcome) {
-  if (partition.low_watermark() >= outcome.end_offset) return;
-  partition.wait_low_watermark(waiters_.emplace_back(*this, outcome));
+void CommitWaits::add_low_watermark(Leader& leader, AppendOutcome& outcome) {
+  if (leader.low_watermark() >= outcome.end_offset) return;
+  leader.wait_low_watermark(waiters_.emplace_back(*this, outcome));
   ++pending_;
 }
 

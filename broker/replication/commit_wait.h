@@ -10,7 +10,7 @@
 #include "base/aio/completion.h"
 #include "base/aio/reactor.h"
 #include "base/aio/task.h"
-#include "broker/replication/partition.h"
+#include "broker/replication/leader.h"
 
 namespace penstock::replication {
 
@@ -20,12 +20,11 @@ class CommitWaits {
   CommitWaits(const CommitWaits&) = delete;
   CommitWaits& operator=(const CommitWaits&) = delete;
 
-  // Nothing happens when it is committed already. `outcome` gets the error, and lives until wait() is over.
-  void add_commit(Partition& partition, AppendOutcome& outcome);
-  void add_flush(Partition& partition, AppendOutcome& outcome);
-  void add_replication(Partition& partition, AppendOutcome& outcome);
+  // Waits until the leader answers the write. `outcome` gets the error, and lives until wait() is over.
+  // Returns false if the write was answered at once.
+  bool add_write(Leader& leader, std::int16_t acks, AppendOutcome& outcome);
   // Until the replicas in service begin at `outcome.end_offset` or later.
-  void add_low_watermark(Partition& partition, AppendOutcome& outcome);
+  void add_low_watermark(Leader& leader, AppendOutcome& outcome);
   // Those that are still waiting after `timeout` get REQUEST_TIMED_OUT.
   aio::Task<> wait(base::Duration timeout);
 

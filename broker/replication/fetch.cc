@@ -68,7 +68,7 @@ void FetchShare::arm() {
     watch.share = this;
     watch.isolation = items_[i].request.isolation;
     watch.hears_of_commits = items_[i].known_high_watermark != kafka::kNoOffset;
-    if (Partition* partition = set_.find(items_[i].key)) partition->wait_change(watch);
+    if (Partition* partition = set_.find(items_[i].key)) partition->changes().add(watch);
   }
 }
 
@@ -122,8 +122,8 @@ FetchOutcome FetchShare::read_item(std::size_t i, Budget& budget) {
     request.bytes_max = 0;
     request.is_one_batch_guaranteed = false;
   }
-  if (!item.rack.empty()) {
-    outcome.read.preferred_reader = partition->preferred_reader(item.rack, request.offset);
+  if (!item.rack.empty() && partition->role() == Role::kLeader) {
+    outcome.read.preferred_reader = partition->as_leader()->preferred_reader(item.rack, request.offset);
   }
   if (outcome.read.preferred_reader != kafka::kNoNode) {
     outcome.read = redirect(*partition, outcome.read.preferred_reader);
@@ -170,7 +170,8 @@ void FetchShare::note_follower(Partition& partition, std::size_t i, FetchOutcome
   const FetchItem& item = items_[i];
   ReadOutcome& read = outcome.read;
   if (!read.is_ok()) return;
-  if (!partition.has_follower(item.follower.node)) {
+  if (const Leader* leader = partition.as_leader();
+      leader == nullptr || !leader->isr().has_follower(item.follower.node)) {
     // A reassignment that we have not heard of yet, or nobody's replica.
     const bool has_epoch = item.request.current_leader_epoch != kafka::kNoLeaderEpoch;
     read = {};
@@ -200,7 +201,8 @@ void FetchShare::spend_quota(const Partition& partition, const FetchItem& item, 
 bool FetchShare::is_throttled(const Partition& partition, const FetchItem& item) const {
   return item.follower.node != kafka::kNoNode && set_.quotas() != nullptr &&
          partition.is_throttled_as_leader() && item.request.offset < partition.log_end_offset() &&
-         !partition.is_awaited(item.follower.node, set_.reactor().now());
+         !(partition.role() == Role::kLeader &&
+           partition.as_leader()->is_awaited(item.follower.node, set_.reactor().now()));
 }
 
 bool FetchShare::withhold(FetchOutcome& outcome) {
@@ -237,8 +239,8 @@ aio::Task<std::vector<FetchOutcome>> FetchShare::read(std::int64_t bytes_max, bo
 aio::Task<> FetchShare::read_cold(std::vector<FetchOutcome>& outcomes, Budget& budget) {
   const bool is_consumer = items_.front().follower.node == kafka::kNoNode;
   const auto is_in_sync = [this](const FetchItem& item) {
-    const Partition* partition = set_.find(item.key);
-    return partition != nullptr && partition->is_in_sync(item.follower.node);
+    const Leader* leader = set_.find_leader(item.key);
+    return leader != nullptr && leader->isr().is_in_sync(item.follower.node);
   };
   const bool is_mixed = !is_consumer && std::ranges::any_of(items_, is_in_sync);
   const auto places = is_consumer ? &DiskReads::consumers

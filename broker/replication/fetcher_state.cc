@@ -99,7 +99,7 @@ void FetcherState::adopt(Released partitions) {
 }
 
 FollowerPosition FetcherState::Followed::position(const Partition& partition) const {
-  return refetch ? refetch->position(partition) : partition.position();
+  return refetch ? refetch->position(partition) : partition.as_follower()->position();
 }
 
 // A leader holds its high watermark for a replica that has caught up, even before that is in the ISR.
@@ -190,7 +190,7 @@ bool FetcherState::examine(const PartitionKey& key, base::MonoTime now, base::Du
       options_.fetch_class == FetchClass::kInSync && !partition->is_out_of_sync_follower();
   // A throttle or a refetch can change what the next request must say without any response.
   if (followed.refetch || (!followed.has_caught_up && !is_in_sync)) return false;
-  partition->report_next_change(unsettled_);
+  partition->changes().report_next_change(unsettled_);
   return true;
 }
 
@@ -310,7 +310,7 @@ void FetcherState::take_records(Partition& partition, Followed& followed, const 
     return back_off(followed, now);
   }
   if (!check_gaps(partition, followed, data, {.monotonic = now, .wall_ms = wall_ms})) return;
-  const base::Result<> taken = partition.append_from_leader(data, wall_ms);
+  const base::Result<> taken = partition.run_as_follower(&Follower::append_from_leader, data, wall_ms);
   if (!taken && taken.error().code() == base::Errc::kLimitExceeded) {
     // Too many files are open here. What the leader sent may be taken later.
     logger.warn("{}: {}", partition.name(), taken.error().what());
@@ -352,7 +352,7 @@ bool FetcherState::check_gaps(Partition& partition, Followed& followed, const Le
                               .delete_retention_ms = config.compaction.delete_retention_ms,
                               .replica_lag_max = partition.config().replica_lag_max};
   if (response.has_gap && refetch == nullptr)
-    response.appended_after_ms = partition.newest_append_lower_bound_ms();
+    response.appended_after_ms = partition.as_follower()->newest_append_lower_bound_ms();
   const GapGuard::Verdict verdict = followed.gaps.check(response);
   if (verdict == GapGuard::Verdict::kAppendSlowCopy) {
     logger.warn(
@@ -498,12 +498,12 @@ base::MonoTime FetcherState::throttled_until(base::MonoTime now) {
 
 void FetcherState::truncate(Partition& partition, Followed& followed, const Answer& answer,
                             base::MonoTime now) {
-  const FollowerPosition before = partition.position();
-  const base::Result<> truncated =
-      partition.truncate_to_agreement({.epoch = kafka::LeaderEpoch(answer.diverging_epoch.epoch),
-                                       .end_offset = Offset(answer.diverging_epoch.end_offset)});
+  const FollowerPosition before = partition.as_follower()->position();
+  const base::Result<> truncated = partition.run_as_follower(
+      &Follower::truncate_to_agreement, {.epoch = kafka::LeaderEpoch(answer.diverging_epoch.epoch),
+                                         .end_offset = Offset(answer.diverging_epoch.end_offset)});
   if (!truncated) return refuse(partition, followed, truncated.error(), now);
-  const FollowerPosition after = partition.position();
+  const FollowerPosition after = partition.as_follower()->position();
   if (after.fetch_offset == before.fetch_offset && after.last_epoch == before.last_epoch) {
     refuse(partition, followed,
            base::Error(base::Errc::kCorrupt,
@@ -585,7 +585,8 @@ void FetcherState::restart(const PartitionKey& key, Followed& followed, std::opt
   // Each time later: a leader whose answers contradict each other is not asked in a circle.
   back_off(followed, now);
   if (!earliest || !latest || *earliest > *latest) return;
-  if (const auto restarted = partition->restart_within(*earliest, *latest); !restarted) {
+  if (const auto restarted = partition->run_as_follower(&Follower::restart_within, *earliest, *latest);
+      !restarted) {
     return refuse(*partition, followed, restarted.error(), now);
   }
   set_.start_background_work(*partition);

@@ -21,8 +21,10 @@ bool is_still_idle(const PartitionSet& set, Partition& partition, const IdlePart
   const ReadOutcome read = partition.read(request);
   if (!read.is_ok() || read.diverging) return false;
   if (read.high_watermark != request.offset || read.log_start_offset != idle.log_start_offset) return false;
-  return idle.rack.empty() || (partition.preferred_reader(idle.rack, request.offset) == kafka::kNoNode &&
-                               !is_stale_follower(set, partition, request));
+  if (idle.rack.empty()) return true;
+  const Leader* leader = partition.as_leader();
+  return leader != nullptr ? leader->preferred_reader(idle.rack, request.offset) == kafka::kNoNode
+                           : !is_stale_follower(set, partition, request);
 }
 
 }  // namespace
@@ -65,13 +67,14 @@ class IdlePartitions::Watches : public std::enable_shared_from_this<Watches> {
       Partition* partition = owner_.set_.find(key_);
       if (partition == nullptr || !is_still_idle(owner_.set_, *partition, idle)) return interrupt();
       if (idle.follower.node != kafka::kNoNode) {
-        if (!partition->begin_idle(idle.follower, *this)) return interrupt();
+        Leader* leader = partition->as_leader();
+        if (leader == nullptr || !leader->begin_idle(idle.follower, *this)) return interrupt();
         followed_ = partition;
       }
       // A read_committed consumer is also told of a high watermark that makes no records readable.
       isolation = followed_ == nullptr ? Isolation::kReadUncommitted : Isolation::kLogEnd;
       hears_of_replicas = !idle.rack.empty();
-      partition->wait_change(*this);
+      partition->changes().add(*this);
     }
     void on_change(std::int64_t bytes, bool must_answer) override {
       end_idle();
@@ -84,7 +87,8 @@ class IdlePartitions::Watches : public std::enable_shared_from_this<Watches> {
 
    private:
     void end_idle() {
-      if (followed_ != nullptr) std::exchange(followed_, nullptr)->end_idle(*this);
+      Partition* partition = std::exchange(followed_, nullptr);
+      if (partition != nullptr && partition->role() == Role::kLeader) partition->as_leader()->end_idle(*this);
     }
 
     Watches& owner_;

@@ -48,7 +48,7 @@ LogRefetch::LogRefetch(PartitionSet& set, Partition& partition, kafka::Offset le
 }
 
 FollowerPosition LogRefetch::position(const Partition& partition) const {
-  FollowerPosition position = partition.position();
+  FollowerPosition position = partition.as_follower()->position();
   position.fetch_offset = is_probing() ? kafka::Offset{INT64_MAX} : fetch_offset_;
   // The copy needs no check for divergence, because a leader does not truncate within its epoch.
   position.last_epoch =
@@ -167,7 +167,7 @@ aio::Task<base::Result<>> LogRefetch::replace_log(const storage::LogCopy& copy) 
   if (!co_await set_.save_offsets()) co_return refetch_cancelled();
   partition = find_unchanged();
   if (partition == nullptr) co_return refetch_cancelled();
-  CO_TRY(partition->replace_log(copy));
+  CO_TRY(partition->run_as_follower(&Follower::replace_log, copy));
   logger.info("Refetched {} from broker {} up to offset {}", partition->name(), partition->leader(),
               copy.end());
   set_.start_background_work(*partition);
@@ -177,7 +177,8 @@ aio::Task<base::Result<>> LogRefetch::replace_log(const storage::LogCopy& copy) 
       partition->leader_epoch() != stamp_.leader_epoch)
     co_return refetch_cancelled();
   // The fetch session has reported these offsets already, and repeats them only when they change.
-  co_return partition->append_from_leader(leader_offsets_, set_.reactor().wall_ms());
+  co_return partition->run_as_follower(&Follower::append_from_leader, leader_offsets_,
+                                       set_.reactor().wall_ms());
 }
 
 }  // namespace penstock::replication

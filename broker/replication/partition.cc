@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>  // Ids in log lines.
 
+#include "broker/replication/appender.h"
 #include "broker/replication/logger.h"
 
 namespace penstock::replication {
@@ -31,260 +32,214 @@ std::optional<Offset> inherited_flush_gate(const storage::Log& log) {
 
 Partition::Partition(PartitionKey key, std::string name, kafka::NodeId self,
                      std::unique_ptr<storage::Log> log, PartitionConfig config)
-    : key_(key),
-      name_(std::move(name)),
-      self_(self),
-      log_(std::move(log)),
-      config_(std::move(config)),
-      end_on_trust_(log_->log_end_offset()),
-      stable_offset_(log_->last_stable_offset()) {}
+    : replica_{.key = key,
+               .name = std::move(name),
+               .self = self,
+               .log = TrackedLog(std::move(log)),
+               .config = std::move(config)} {}
 
 Partition::~Partition() { release_log(); }
 
-Offset Partition::high_watermark() const { return log_->high_watermark(); }
-Offset Partition::log_start_offset() const { return log_->log_start_offset(); }
-Offset Partition::log_end_offset() const { return log_->log_end_offset(); }
+Offset Partition::high_watermark() const { return replica_.log->high_watermark(); }
+Offset Partition::log_start_offset() const { return replica_.log->log_start_offset(); }
+Offset Partition::log_end_offset() const { return replica_.log->log_end_offset(); }
 
 Offset Partition::readable_end(Isolation isolation) const {
   switch (isolation) {
     case Isolation::kReadUncommitted:
-      return log_->high_watermark();
+      return replica_.log->high_watermark();
     case Isolation::kReadCommitted:
-      return log_->last_stable_offset();
+      return replica_.log->last_stable_offset();
     case Isolation::kLogEnd:
-      return log_->log_end_offset();
+      return replica_.log->log_end_offset();
   }
-  return log_->high_watermark();
+  return replica_.log->high_watermark();
 }
 
 void Partition::become_leader(const LocalReplica& replica, base::MonoTime now) {
   if (replica.is_leader_recovering) unclean_epoch_ = replica.leader_epoch;
-  if (has_failed_ || replica.leader_epoch < leader_epoch_) return;
+  if (has_failed_ || replica.leader_epoch < replica_.leader_epoch) return;
   // A new topic starts in epoch 0, so a loss that is noted then belongs to a deleted topic of the same name.
-  if (log_->is_missing_records() && replica.replicas.size() > 1 &&
-      replica.leader_epoch > kafka::LeaderEpoch(0) && !config_.is_unclean_election_enabled) {
+  if (replica_.log->is_missing_records() && replica.replicas.size() > 1 &&
+      replica.leader_epoch > kafka::LeaderEpoch(0) && !replica_.config.is_unclean_election_enabled) {
     return refuse_leadership(replica);
   }
-  log_->forget_missing_records();
-  const bool is_new_epoch = role_ != Role::kLeader || replica.leader_epoch > leader_epoch_;
+  replica_.log->forget_missing_records();
+  const bool is_new_epoch = role() != Role::kLeader || replica.leader_epoch > replica_.leader_epoch;
   // The controller's answer to a proposal may have told it already.
-  if (!is_new_epoch && replica.partition_epoch <= partition_epoch_) return;
-  partition_epoch_ = replica.partition_epoch;
-  leader_ = self_;
+  if (!is_new_epoch && replica.partition_epoch <= replica_.partition_epoch) return;
+  replica_.partition_epoch = replica.partition_epoch;
+  replica_.leader = replica_.self;
+  // A reassignment can raise the epoch during a handover. Another broker may have led in a skipped epoch.
+  const bool has_kept_leading =
+      role() == Role::kLeader && replica.leader_epoch.value() - 1 == replica_.leader_epoch.value();
+  Leader& leader = role() == Role::kLeader ? *as_leader() : role_.emplace<Leader>(replica_, lease_);
   if (is_new_epoch) {
-    // A reassignment can raise the epoch during a handover. Another broker may have led in a skipped epoch.
-    const bool has_kept_leading =
-        role_ == Role::kLeader && replica.leader_epoch.value() - 1 == leader_epoch_.value();
-    leader_epoch_ = replica.leader_epoch;
-    epoch_start_offset_ = log_->log_end_offset();
-    if (!has_kept_leading) acknowledged_end_ = epoch_start_offset_;
-    log_->assign_epoch_start(leader_epoch_);
-    if (!flush_gate_) flush_gate_ = inherited_flush_gate(*log_);
-    const IsrState previous = std::exchange(isr_, IsrState(self_, replica, now));
-    if (has_kept_leading) isr_.keep_successors(previous);
-    isr_proposal_.reset();
-    isr_growth_at_ = now;
-    const bool was_leader = std::exchange(role_, Role::kLeader) == Role::kLeader;
-    // An append of the epoch before may be lost with it; whoever waits asks again.
-    if (was_leader) fail_commit_waiters(ErrorCode::kNotLeaderOrFollower);
-    notify_all();
-    logger.debug("Became leader of partition {} at offset {} in leader epoch {}", name_, epoch_start_offset_,
-                 leader_epoch_);
+    replica_.leader_epoch = replica.leader_epoch;
+    if (!replica_.flush_gate) replica_.flush_gate = inherited_flush_gate(*replica_.log);
+    leader.begin_epoch(replica, has_kept_leading, now);
   } else {
-    isr_.update(self_, replica);
-    announce_replica_change();
-    isr_proposal_.reset();
+    leader.update(replica);
   }
-  advance_high_watermark(now);
-  answer_low_watermark_waiters();
+  leader.advance_high_watermark(now);
+  leader.answer_low_watermark_waiters();
 }
 
 void Partition::refuse_leadership(const LocalReplica& replica) {
-  if (replica.leader_epoch > leader_epoch_) {
+  if (replica.leader_epoch > replica_.leader_epoch) {
     logger.error(
         "Partition {} is offline: this replica was elected leader, but it lost committed records, and its "
         "followers "
         "would delete their copies. Stop this broker and run an unclean leader election to elect another "
         "replica. "
         "To accept the loss instead, delete {}/missing-records and restart this broker.",
-        name_, log_->directory());
+        replica_.name, replica_.log->directory());
   }
-  partition_epoch_ = replica.partition_epoch;
+  replica_.partition_epoch = replica.partition_epoch;
   resign(Role::kOffline, kafka::kNoNode, replica.leader_epoch);
 }
 
 void Partition::follow(const LocalReplica& replica) {
   if (replica.is_leader_recovering) unclean_epoch_ = replica.leader_epoch;
-  const bool is_older = replica.leader_epoch < leader_epoch_ ||
-                        (replica.leader_epoch == leader_epoch_ && replica.partition_epoch < partition_epoch_);
+  const bool is_older =
+      replica.leader_epoch < replica_.leader_epoch ||
+      (replica.leader_epoch == replica_.leader_epoch && replica.partition_epoch < replica_.partition_epoch);
   if (is_older) return;
   const bool has_leader = replica.leader != kafka::kNoNode && !has_failed_;
   const Role role = has_leader ? Role::kFollower : Role::kOffline;
-  partition_epoch_ = replica.partition_epoch;
-  is_dispensable_ = replica.is_dispensable;
-  const bool was_in_isr = std::exchange(is_listed_in_isr_, std::ranges::count(replica.isr, self_) > 0);
-  if (was_in_isr && is_out_of_sync_follower()) notify_all();
-  if (role == role_ && replica.leader == leader_ && replica.leader_epoch == leader_epoch_) return;
-  // A producer would duplicate the records that the next leader already has.
-  while (!replication_waiters_.is_empty() && replica.leader_epoch.value() == leader_epoch_.value() + 1 &&
-         replication_waiters_.front()->required <= isr_.end_offset_of(replica.leader))
-    replication_waiters_.pop_front()->on_commit(ErrorCode::kNone);
-  resign(role, replica.leader, replica.leader_epoch);
-  // An epoch that was led here without a record is not where this log agrees with another; drops nothing
-  // else.
-  if (role == Role::kFollower)
-    std::ignore = keep(log_->begin_truncation(log_->log_end_offset(), storage::DeletionReason::kDivergence));
+  replica_.partition_epoch = replica.partition_epoch;
+  if (role != this->role() || replica.leader != replica_.leader ||
+      replica.leader_epoch != replica_.leader_epoch) {
+    // A producer would duplicate the records that the next leader already has.
+    if (Leader* leader = as_leader();
+        leader != nullptr && replica.leader_epoch.value() == replica_.leader_epoch.value() + 1)
+      leader->acknowledgements().answer_acks_one_up_to(leader->isr().end_offset_of(replica.leader));
+    resign(role, replica.leader, replica.leader_epoch);
+    // An epoch that was led here without a record is not where this log agrees with another; drops nothing
+    // else.
+    if (role == Role::kFollower)
+      std::ignore = keep(replica_.log->begin_truncation(replica_.log->log_end_offset(),
+                                                        storage::DeletionReason::kDivergence));
+  }
+  if (auto* follower = std::get_if<Follower>(&role_)) follower->update(replica);
 }
 
 void Partition::resign(Role role, kafka::NodeId leader, kafka::LeaderEpoch epoch) {
   BASE_ASSERT(role != Role::kLeader, "a partition resigns to follow or to be offline");
-  role_ = role;
-  leader_ = leader;
-  leader_epoch_ = std::max(leader_epoch_, epoch);
-  flush_gate_ = role == Role::kFollower ? inherited_flush_gate(*log_) : std::nullopt;
-  isr_proposal_.reset();
-  fail_commit_waiters(has_failed_ ? ErrorCode::kKafkaStorageError : ErrorCode::kNotLeaderOrFollower);
-  notify_all();
+  if (Leader* former = as_leader())
+    former->fail_waiters(has_failed_ ? ErrorCode::kKafkaStorageError : ErrorCode::kNotLeaderOrFollower);
+  if (role == Role::kFollower) {
+    role_.emplace<Follower>(replica_);
+  } else {
+    role_.emplace<Offline>();
+  }
+  replica_.leader = leader;
+  replica_.leader_epoch = std::max(replica_.leader_epoch, epoch);
+  replica_.flush_gate = role == Role::kFollower ? inherited_flush_gate(*replica_.log) : std::nullopt;
+  replica_.changes.notify_all();
 }
 
 void Partition::set_config(PartitionConfig config) {
-  config_ = std::move(config);
-  log_.mark_changed();
-  notify_fetcher();
+  replica_.config = std::move(config);
+  replica_.log.mark_changed();
+  replica_.changes.notify_fetcher();
 }
 
 void Partition::set_peers(PeersPtr peers, base::MonoTime now) {
-  peers_ = std::move(peers);
-  announce_replica_change();
-  advance_high_watermark(now);
-  answer_low_watermark_waiters();
+  replica_.peers = std::move(peers);
+  replica_.changes.announce_replica_change();
+  if (Leader* leader = as_leader()) {
+    leader->advance_high_watermark(now);
+    leader->answer_low_watermark_waiters();
+  }
 }
 
 std::unique_ptr<storage::Log> Partition::release_log() {
-  if (!log_) return nullptr;
-  resign(Role::kOffline, leader_, leader_epoch_);
-  while (ChangeWaiter* waiter = change_waiters_.pop_front()) waiter->on_change(0, true);
-  return log_.release();
+  if (!replica_.log) return nullptr;
+  resign(Role::kOffline, replica_.leader, replica_.leader_epoch);
+  replica_.changes.close();
+  return replica_.log.release();
 }
 
 ErrorCode Partition::check_leader(kafka::LeaderEpoch current_leader_epoch) const {
   if (has_failed_) return ErrorCode::kKafkaStorageError;
   if (current_leader_epoch != kafka::kNoLeaderEpoch) {
-    if (current_leader_epoch < leader_epoch_) return ErrorCode::kFencedLeaderEpoch;
-    if (current_leader_epoch > leader_epoch_) return ErrorCode::kUnknownLeaderEpoch;
+    if (current_leader_epoch < replica_.leader_epoch) return ErrorCode::kFencedLeaderEpoch;
+    if (current_leader_epoch > replica_.leader_epoch) return ErrorCode::kUnknownLeaderEpoch;
   }
-  return role_ == Role::kLeader ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
+  return role() == Role::kLeader ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
 }
 
-void Partition::advance_high_watermark(base::MonoTime now) {
-  if (role_ != Role::kLeader) return;
-  answer_replication_waiters(now);
-  const auto committed = isr_.committed(log_->log_end_offset(), config_.min_insync_replicas, now,
-                                        config_.replica_lag_max, peers_.get());
-  if (!committed) return;
-  const Offset target = flush_gate_ ? std::min(*committed, *flush_gate_) : *committed;
-  if (target <= log_->high_watermark()) return;
-  log_->set_high_watermark(target);
-  answer_commit_waiters();
-  announce_committed();
+bool Partition::hand_over(kafka::LeaderEpoch epoch, kafka::NodeId successor, base::MonoTime until) {
+  if (epoch != replica_.leader_epoch) return false;
+  // A replica that has refused or given up the leadership has nothing to hand over.
+  return role() != Role::kLeader || as_leader()->hand_over(successor, until);
 }
 
-// Behind the first offset of an open transaction nobody reads who wants committed records only. What its end
-// sets free may be more than the marker, and is known only when nothing is held back any more; too much wakes
-// them in vain, too little would let them wait.
-void Partition::announce_committed() {
-  // What is committed in several steps was announced with the first. Who reads that and waits again hears of
-  // the next.
-  const std::int64_t bytes = std::max<std::int64_t>(std::exchange(bytes_not_announced_, 0), 1);
-  bytes_not_stable_ += bytes;
-  const Offset stable = log_->last_stable_offset();
-  const std::int64_t stable_bytes = std::exchange(stable_offset_, stable) != stable ? bytes_not_stable_ : 0;
-  if (stable == log_->high_watermark()) bytes_not_stable_ = 0;
-  notify(Readers::kOfCommitted, bytes, stable_bytes, false);
+std::optional<AppendOutcome> Partition::refuse_append(const AppendRequest& request) const {
+  const ErrorCode error = check_leader(kafka::kNoLeaderEpoch);
+  if (error != ErrorCode::kNone) return AppendOutcome{.error = error};
+  return refusal_of(request, replica_, as_leader()->isr());
 }
 
-ErrorCode Partition::commit_verdict() const {
-  return isr_.may_have_enough(config_.min_insync_replicas) ? ErrorCode::kNone
-                                                           : ErrorCode::kNotEnoughReplicasAfterAppend;
+template <typename Append>
+AppendOutcome Partition::append_as_leader(base::MonoTime now, std::int64_t wall_ms, Append append) {
+  const ErrorCode error = check_leader(kafka::kNoLeaderEpoch);
+  if (error != ErrorCode::kNone) return {.error = error};
+  Appender::Result outcome = append(Appender(replica_, *as_leader(), now, wall_ms));
+  if (outcome) return std::move(*outcome);
+  fail(outcome.error());
+  return {.error = ErrorCode::kKafkaStorageError};
 }
 
-void Partition::wait_commit(CommitWaiter& waiter) {
-  BASE_ASSERT(role_ == Role::kLeader && !is_committed(waiter.required), "nothing to wait for");
-  commit_waiters_.insert_by(waiter, [](const CommitWaiter& w) { return w.required; });
+AppendOutcome Partition::append(const AppendRequest& request, kafka::Decompressor& decompressor,
+                                base::MonoTime now, std::int64_t wall_ms) {
+  return append_as_leader(now, wall_ms,
+                          [&](Appender appender) { return appender.append(request, decompressor); });
 }
 
-void Partition::wait_flush(CommitWaiter& waiter) {
-  BASE_ASSERT(flush_gate_.has_value(), "no flush is wanted");
-  flush_waiters_.insert_by(waiter, [](const CommitWaiter& w) { return w.required; });
+AppendOutcome Partition::append_checked(const AppendRequest& request, kafka::RecordVerdict verdict,
+                                        base::MonoTime now, std::int64_t wall_ms) {
+  return append_as_leader(
+      now, wall_ms, [&](Appender appender) { return appender.append_checked(request, std::move(verdict)); });
 }
 
-void Partition::answer_commit_waiters() {
-  const Offset committed = log_->high_watermark();
-  while (!commit_waiters_.is_empty() && commit_waiters_.front()->required <= committed) {
-    commit_waiters_.pop_front()->on_commit(commit_verdict());
-  }
+AppendOutcome Partition::append_marker(const TransactionMarker& marker, base::MonoTime now,
+                                       std::int64_t wall_ms) {
+  return append_as_leader(now, wall_ms, [&](Appender appender) { return appender.append_marker(marker); });
 }
 
-void Partition::answer_flush_waiters(Offset flushed) {
-  while (!flush_waiters_.is_empty() && flush_waiters_.front()->required <= flushed) {
-    flush_waiters_.pop_front()->on_commit(ErrorCode::kNone);
-  }
-}
-
-void Partition::fail_commit_waiters(ErrorCode error) {
-  while (CommitWaiter* waiter = commit_waiters_.pop_front()) waiter->on_commit(error);
-  while (CommitWaiter* waiter = replication_waiters_.pop_front()) waiter->on_commit(error);
-  while (CommitWaiter* waiter = flush_waiters_.pop_front()) waiter->on_commit(error);
-  while (CommitWaiter* waiter = low_watermark_waiters_.pop_front()) waiter->on_commit(error);
-}
-
-void Partition::notify(Readers readers, std::int64_t bytes, std::int64_t stable_bytes, bool must_answer) {
-  change_waiters_.for_each([&](ChangeWaiter& waiter) {
-    const Readers kind = waiter.isolation == Isolation::kLogEnd ? Readers::kOfLogEnd : Readers::kOfCommitted;
-    if (readers == Readers::kAll || readers == kind) {
-      waiter.bytes_seen += waiter.isolation == Isolation::kReadCommitted ? stable_bytes : bytes;
-      if (!must_answer && waiter.bytes_seen < waiter.bytes_wanted) return;
-      waiter.on_change(std::exchange(waiter.bytes_seen, 0), must_answer);
-    } else if (readers == Readers::kOfCommitted && waiter.hears_of_commits) {
-      waiter.on_change(0, true);
-    }
-  });
-}
-
-void Partition::notify_all() {
-  notify_fetcher();
-  notify(Readers::kAll, 0, 0, true);
-}
-
-void Partition::notify_fetcher() {
-  if (const auto changed = std::exchange(fetcher_changes_, {}).lock()) changed->insert(key_);
+void Partition::end_shared_write(base::MonoTime now) {
+  if (!replica_.log->is_holding_writes()) return;
+  if (const auto written = replica_.log->write_held(); !written) return fail(written.error());
+  if (Leader* leader = as_leader()) leader->advance_high_watermark(now);
 }
 
 storage::FlushJob Partition::begin_flush() {
   BASE_ASSERT(is_flush_wanted(), "no flush is wanted");
   is_flushing_ = true;
-  return log_->make_flush_job(
+  return replica_.log->make_flush_job(
       std::exchange(idle_flush_, std::nullopt).value_or(storage::Log::RestartPoint::kWhenDue));
 }
 
 void Partition::end_flush(const storage::FlushJob& job, const base::Result<>& outcome, base::MonoTime now,
                           std::int64_t wall_ms) {
   is_flushing_ = false;
-  log_->finish_flush(job, outcome);
+  replica_.log->finish_flush(job, outcome);
   if (!outcome) return fail(outcome.error());
-  if (!flush_gate_) return;  // Resigned meanwhile.
+  if (!replica_.flush_gate) return;  // Resigned meanwhile.
   // What was appended while the flush ran may want one of its own.
-  const bool is_due_again = log_->recovery_point() < log_->log_end_offset() && log_->is_flush_due(wall_ms);
-  flush_gate_ = is_due_again ? std::optional(job.target()) : std::nullopt;
-  answer_flush_waiters(is_due_again ? job.target() : log_->log_end_offset());
-  advance_high_watermark(now);
+  const bool is_due_again =
+      replica_.log->recovery_point() < replica_.log->log_end_offset() && replica_.log->is_flush_due(wall_ms);
+  replica_.flush_gate = is_due_again ? std::optional(job.target()) : std::nullopt;
+  if (Leader* leader = as_leader()) leader->advance_high_watermark(now);
 }
 
 void Partition::want_flush_if_due(std::int64_t wall_ms) {
-  if (flush_gate_ || !log_->is_flush_due(wall_ms)) return;
-  if (role_ == Role::kLeader) {
+  if (replica_.flush_gate || !replica_.log->is_flush_due(wall_ms)) return;
+  if (role() == Role::kLeader) {
     // What is visible stays so; only appends from here on wait.
-    flush_gate_ = log_->log_end_offset();
+    replica_.flush_gate = replica_.log->log_end_offset();
   } else if (!idle_flush_ && !is_flushing_) {
     // A follower has already acknowledged these records, so it keeps fetching.
     idle_flush_ = storage::Log::RestartPoint::kWhenDue;
@@ -292,10 +247,10 @@ void Partition::want_flush_if_due(std::int64_t wall_ms) {
 }
 
 bool Partition::look_after_idle(bool are_files_scarce) {
-  const storage::Log& stored = *std::as_const(log_);
+  const storage::Log& stored = *std::as_const(replica_.log);
   const Offset end = stored.log_end_offset();
   if (std::exchange(end_looked_at_, end) != end) return false;
-  const bool may_rest = are_files_scarce && !has_coordinator_;
+  const bool may_rest = are_files_scarce && !replica_.has_coordinator;
   if (stored.bytes_to_recover() >= kRecoveredBytesMax) {
     idle_flush_ = storage::Log::RestartPoint::kNow;
   } else if (may_rest && !stored.is_flushed()) {
@@ -306,65 +261,55 @@ bool Partition::look_after_idle(bool are_files_scarce) {
 
 void Partition::fail(const base::Error& error) {
   if (has_failed_) return;
-  logger.error("Taking partition {} offline on this broker after a storage error: {}", name_, error.what());
+  logger.error("Taking partition {} offline on this broker after a storage error: {}", replica_.name,
+               error.what());
   has_failed_ = true;
-  log_->fail(error);
-  resign(Role::kOffline, leader_, leader_epoch_);
+  replica_.log->fail(error);
+  resign(Role::kOffline, replica_.leader, replica_.leader_epoch);
   if (failure_listener_) failure_listener_(error);
 }
 
-Partition::DeleteOutcome Partition::delete_records(Offset before) {
-  if (const ErrorCode error = check_leader(kafka::kNoLeaderEpoch); error != ErrorCode::kNone) {
-    return {.error = error};
-  }
-  if (!config_.is_deletion_allowed) return {.error = ErrorCode::kPolicyViolation};
-  const Offset target = before == Offset(-1) ? log_->high_watermark() : before;
-  if (target < Offset(0) || target > log_->high_watermark()) return {.error = ErrorCode::kOffsetOutOfRange};
-  if (auto moved = log_->increment_log_start_offset(target, storage::DeletionReason::kDeleteRecords);
-      !moved) {
-    return {.error = moved.error().code() == base::Errc::kOutOfRange ? ErrorCode::kOffsetOutOfRange
-                                                                     : ErrorCode::kKafkaStorageError};
-  }
-  notify_all();
-  return {.low_watermark = low_watermark()};
+// An I/O error takes the partition offline, as does damage that a truncation has met. Anything else left the
+// log as it was.
+base::Result<> Partition::keep(base::Result<> done) {
+  if (done) return done;
+  const base::Errc code = done.error().code();
+  if (code == base::Errc::kIo || code == base::Errc::kNoSpace || replica_.log->is_poisoned())
+    fail(done.error());
+  return done;
 }
 
-Offset Partition::low_watermark() const { return isr_.low_watermark(log_->log_start_offset(), peers_.get()); }
-
-void Partition::wait_low_watermark(CommitWaiter& waiter) {
-  BASE_ASSERT(role_ == Role::kLeader && low_watermark() < waiter.required, "nothing to wait for");
-  low_watermark_waiters_.insert_by(waiter, [](const CommitWaiter& w) { return w.required; });
+DeleteOutcome Partition::delete_records(Offset before) {
+  const ErrorCode error = check_leader(kafka::kNoLeaderEpoch);
+  return error == ErrorCode::kNone ? as_leader()->delete_records(before) : DeleteOutcome{.error = error};
 }
 
-void Partition::answer_low_watermark_waiters() {
-  if (low_watermark_waiters_.is_empty()) return;
-  const Offset low = low_watermark();
-  while (!low_watermark_waiters_.is_empty() && low_watermark_waiters_.front()->required <= low) {
-    low_watermark_waiters_.pop_front()->on_commit(ErrorCode::kNone);
-  }
+base::Result<> Partition::truncate_expired_tail(std::int64_t wall_ms) {
+  if (role() != Role::kFollower || is_retention_paused_) return {};
+  return run_as_follower(&Follower::truncate_expired_tail, wall_ms);
 }
 
 base::Result<std::size_t> Partition::apply_retention(std::int64_t wall_ms) {
   was_retention_skipped_ = is_retention_paused_;
   if (is_retention_paused_) return 0;
-  const Offset before = log_->log_start_offset();
-  base::Result<std::size_t> dropped = log_->apply_retention(wall_ms);
-  if (log_->log_start_offset() != before) notify_all();
+  const Offset before = replica_.log->log_start_offset();
+  base::Result<std::size_t> dropped = replica_.log->apply_retention(wall_ms);
+  if (replica_.log->log_start_offset() != before) replica_.changes.notify_all();
   return dropped;
 }
 
 base::Result<> Partition::expire_remote_offsets(Offset log_start, storage::DeletionReason reason) {
-  TRY(log_->increment_log_start_offset(log_start, reason));
-  notify_all();
+  TRY(replica_.log->increment_log_start_offset(log_start, reason));
+  replica_.changes.notify_all();
   return {};
 }
 
 void Partition::forget_remote_offsets() {
-  if (log_->log_start_offset() == log_->local_start_offset()) return;
-  logger.info("Raising the log start offset of {} from {} to {}, where its local log begins", name_,
-              log_->log_start_offset(), log_->local_start_offset());
-  log_->forget_remote_offsets();
-  notify_all();
+  if (replica_.log->log_start_offset() == replica_.log->local_start_offset()) return;
+  logger.info("Raising the log start offset of {} from {} to {}, where its local log begins", replica_.name,
+              replica_.log->log_start_offset(), replica_.log->local_start_offset());
+  replica_.log->forget_remote_offsets();
+  replica_.changes.notify_all();
 }
 
 base::Result<> Partition::resume_retention(std::int64_t wall_ms) {

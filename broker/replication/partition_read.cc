@@ -15,19 +15,19 @@ ErrorCode Partition::read_error(const base::Error& error) {
   if (error.code() == base::Errc::kOutOfRange) return ErrorCode::kOffsetOutOfRange;
   if (error.code() == base::Errc::kUnavailable) return ErrorCode::kNotLeaderOrFollower;  // Ask again.
   if (error.code() == base::Errc::kIo) fail(error);
-  if (error.code() == base::Errc::kCorrupt && damage_listener_) damage_listener_(key_);
+  if (error.code() == base::Errc::kCorrupt && damage_listener_) damage_listener_(replica_.key);
   if (error.code() == base::Errc::kUnsupported)
-    logger.error("Failed to read partition {}: {}", name_, error.what());
+    logger.error("Failed to read partition {}: {}", replica_.name, error.what());
   return ErrorCode::kKafkaStorageError;
 }
 
 // KIP-320: whether the reader's log agrees with ours up to its fetch offset. False: `outcome` is the answer.
 bool Partition::is_readable(const ReadRequest& request, ReadOutcome& outcome) const {
   if (request.last_fetched_epoch == kafka::kNoLeaderEpoch) return true;
-  const storage::EpochEndOffset end = log_->end_offset_for_epoch(request.last_fetched_epoch);
+  const storage::EpochEndOffset end = replica_.log->end_offset_for_epoch(request.last_fetched_epoch);
   const bool is_unknown = end.epoch == kafka::kNoLeaderEpoch || end.end_offset == kafka::kNoOffset;
   // A fetch below the log start is out of range even when the logs have also diverged.
-  if (is_unknown || request.offset < log_->log_start_offset()) {
+  if (is_unknown || request.offset < replica_.log->log_start_offset()) {
     outcome.error = ErrorCode::kOffsetOutOfRange;
     return false;
   }
@@ -42,7 +42,7 @@ bool Partition::is_readable(const ReadRequest& request, ReadOutcome& outcome) co
 ErrorCode Partition::check_reader(const ReadRequest& request) const {
   const ErrorCode error = check_leader(request.current_leader_epoch);
   const bool is_served = error == ErrorCode::kNotLeaderOrFollower && request.is_follower_enough &&
-                         role_ == Role::kFollower && request.isolation != Isolation::kLogEnd;
+                         role() == Role::kFollower && request.isolation != Isolation::kLogEnd;
   return is_served ? ErrorCode::kNone : error;
 }
 
@@ -51,17 +51,17 @@ ReadOutcome Partition::read(const ReadRequest& request) {
   outcome.error = check_reader(request);
   if (!outcome.is_ok()) return outcome;
   const bool is_in_range =
-      request.offset >= log_->log_start_offset() && request.offset <= log_->log_end_offset();
+      request.offset >= replica_.log->log_start_offset() && request.offset <= replica_.log->log_end_offset();
   const bool is_agreed = is_readable(request, outcome);
   if (!outcome.is_ok()) return outcome;
   if (is_agreed && !is_in_range) {
     outcome.error = ErrorCode::kOffsetOutOfRange;
     return outcome;
   }
-  outcome.high_watermark = log_->high_watermark();
-  outcome.last_stable_offset = log_->last_stable_offset();
-  outcome.log_start_offset = log_->log_start_offset();
-  const bool is_remote = request.offset < log_->local_start_offset();
+  outcome.high_watermark = replica_.log->high_watermark();
+  outcome.last_stable_offset = replica_.log->last_stable_offset();
+  outcome.log_start_offset = replica_.log->log_start_offset();
+  const bool is_remote = request.offset < replica_.log->local_start_offset();
   // KIP-405: a follower does not copy tiered records. It continues from the local log start instead.
   if (is_remote && is_agreed && request.isolation == Isolation::kLogEnd) {
     outcome.error = ErrorCode::kOffsetMovedToTieredStorage;
@@ -82,14 +82,14 @@ ReadOutcome Partition::read(const ReadRequest& request) {
     outcome.remote = std::make_unique<RemoteRead>(wanted, stamp());
     return outcome;
   }
-  auto result = log_->read_cached(wanted);
+  auto result = replica_.log->read_cached(wanted);
   if (!result) {
     outcome.error = read_error(result.error());
   } else if (*result) {
     outcome.records = std::move((*result)->records);
     outcome.aborted = std::move((*result)->aborted);
   } else {
-    outcome.cold = std::make_unique<ColdRead>(log_->view(), wanted, stamp(), std::nullopt);
+    outcome.cold = std::make_unique<ColdRead>(replica_.log->view(), wanted, stamp(), std::nullopt);
   }
   return outcome;
 }
@@ -118,7 +118,7 @@ bool Partition::finish_read(ReadOutcome& outcome) {
 // does it become OFFSET_OUT_OF_RANGE, which would make the consumer skip records.
 bool Partition::finish_remote_read(ReadOutcome& outcome, base::Result<storage::ReadResult> result) const {
   const std::unique_ptr<RemoteRead> remote = std::move(outcome.remote);
-  if (remote->stamp != stamp() || remote->request.from < log_->log_start_offset()) return false;
+  if (remote->stamp != stamp() || remote->request.from < replica_.log->log_start_offset()) return false;
   if (result) {
     outcome.records = std::move(result->records);
     outcome.aborted = std::move(result->aborted);
@@ -129,25 +129,12 @@ bool Partition::finish_remote_read(ReadOutcome& outcome, base::Result<storage::R
   return true;
 }
 
-void Partition::announce_remote_read() {
-  change_waiters_.for_each([](ChangeWaiter& waiter) {
-    if (waiter.isolation != Isolation::kLogEnd) waiter.on_change(0, true);
-  });
-}
-
-void Partition::announce_replica_change() {
-  change_waiters_.for_each([](ChangeWaiter& waiter) {
-    if (waiter.hears_of_replicas) waiter.on_change(0, true);
-  });
-}
-
 storage::EpochEndOffset Partition::end_of_epoch(kafka::LeaderEpoch epoch) const {
-  return log_->end_offset_for_epoch(epoch);
+  return replica_.log->end_offset_for_epoch(epoch);
 }
 
-// Right after an election it may still be behind what the last leader had answered.
 bool Partition::is_high_watermark_behind(Isolation isolation) const {
-  return isolation != Isolation::kLogEnd && epoch_start_offset_ > log_->high_watermark();
+  return isolation != Isolation::kLogEnd && as_leader()->is_high_watermark_behind();
 }
 
 std::optional<OffsetAnswer> Partition::known_offset(std::int64_t timestamp, Isolation isolation,
@@ -158,22 +145,22 @@ std::optional<OffsetAnswer> Partition::known_offset(std::int64_t timestamp, Isol
   switch (timestamp) {
     case kLatestTimestamp: {
       if (is_high_watermark_behind(isolation)) return OffsetAnswer{.error = ErrorCode::kOffsetNotAvailable};
-      return OffsetAnswer{.offset = readable_end(isolation), .leader_epoch = leader_epoch_};
+      return OffsetAnswer{.offset = readable_end(isolation), .leader_epoch = replica_.leader_epoch};
     }
     case kEarliestTimestamp:
     case kEarliestLocalTimestamp: {
-      const Offset start =
-          timestamp == kEarliestTimestamp ? log_->log_start_offset() : log_->local_start_offset();
+      const Offset start = timestamp == kEarliestTimestamp ? replica_.log->log_start_offset()
+                                                           : replica_.log->local_start_offset();
       return OffsetAnswer{.offset = start,
-                          .leader_epoch = log_->epoch_at(start).value_or(kafka::kNoLeaderEpoch)};
+                          .leader_epoch = replica_.log->epoch_at(start).value_or(kafka::kNoLeaderEpoch)};
     }
     case kUncompactedTimestamp:
-      return OffsetAnswer{
-          .offset = log_->view().is_gapless ? log_->log_start_offset() : log_->log_end_offset(),
-          .leader_epoch = leader_epoch_};
+      return OffsetAnswer{.offset = replica_.log->view().is_gapless ? replica_.log->log_start_offset()
+                                                                    : replica_.log->log_end_offset(),
+                          .leader_epoch = replica_.leader_epoch};
     case kLatestTieredTimestamp:
     case kEarliestPendingUploadTimestamp:
-      return log_->config().is_tiered ? std::nullopt : std::optional(OffsetAnswer{});
+      return replica_.log->config().is_tiered ? std::nullopt : std::optional(OffsetAnswer{});
     default:
       return std::nullopt;
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
+#include "broker/replication/appender.h"
 #include "broker/replication/commit_wait.h"
 #include "broker/replication/disk_reads.h"
 #include "broker/replication/offset_search.h"
@@ -32,6 +33,11 @@ PartitionSet::~PartitionSet() = default;
 Partition* PartitionSet::find(const PartitionKey& key) {
   const auto found = partitions_.find(key);
   return found == partitions_.end() ? nullptr : found->second.get();
+}
+
+Leader* PartitionSet::find_leader(const PartitionKey& key) {
+  Partition* partition = find(key);
+  return partition == nullptr ? nullptr : partition->as_leader();
 }
 
 void PartitionSet::add(std::unique_ptr<Partition> partition) {
@@ -268,15 +274,8 @@ Partition* PartitionSet::find_to_append(const ProduceItem& item, AppendOutcome& 
 void PartitionSet::follow_up(Partition& partition, std::int16_t acks, AppendOutcome& outcome,
                              CommitWaits& waits) {
   if (!outcome.is_ok()) return;
-  acks = partition.config().effective_acks(acks);
-  if (acks == -1) {
-    waits.add_commit(partition, outcome);
-  } else if (!partition.try_acknowledge(outcome.end_offset, reactor_.now()) && acks == 1) {
+  if (waits.add_write(*partition.as_leader(), acks, outcome) && acks == 1)
     awaiting_lease_.insert(partition.key());
-    waits.add_replication(partition, outcome);
-  }
-  if (acks == 1 && outcome.is_flush_pending) waits.add_flush(partition, outcome);
-  outcome.is_acks_one_replicated = acks == 1 && partition.isr_state().has_followers();
   start_background_work(partition);
 }
 
@@ -294,8 +293,8 @@ aio::Task<> PartitionSet::append_late(Produce& produce, std::size_t i) {
   };
   Partition* partition = gate_.is_closed() ? nullptr : find_open();
   if (partition == nullptr) co_return;
-  auto check = [records = item.records, rules = partition->rules_for(request), name = partition->name(),
-                wall_ms = reactor_.wall_ms()] {
+  auto check = [records = item.records, rules = rules_for(request, partition->config()),
+                name = partition->name(), wall_ms = reactor_.wall_ms()] {
     // It may unpack to a hundred times what came; the buffer goes at once.
     kafka::Decompressor decompressor;
     return kafka::validate_produced(records, rules, wall_ms, name, decompressor);
@@ -309,9 +308,9 @@ aio::Task<> PartitionSet::append_late(Produce& produce, std::size_t i) {
   follow_up(*partition, request.acks, outcome, produce.waits);
 }
 
-aio::Task<std::vector<Partition::DeleteOutcome>> PartitionSet::delete_records(std::vector<Deletion> deletions,
-                                                                              base::Duration timeout) {
-  std::vector<Partition::DeleteOutcome> outcomes(deletions.size());
+aio::Task<std::vector<DeleteOutcome>> PartitionSet::delete_records(std::vector<Deletion> deletions,
+                                                                   base::Duration timeout) {
+  std::vector<DeleteOutcome> outcomes(deletions.size());
   std::vector<AppendOutcome> waited(deletions.size());
   CommitWaits waits(reactor_);
   bool is_restore = false;
@@ -323,7 +322,7 @@ aio::Task<std::vector<Partition::DeleteOutcome>> PartitionSet::delete_records(st
     if (outcomes[i].error != ErrorCode::kNone) continue;
     is_restore |= !partition->config().read_only_owner.empty();
     waited[i].end_offset = partition->log_start_offset();
-    waits.add_low_watermark(*partition, waited[i]);
+    waits.add_low_watermark(*partition->as_leader(), waited[i]);
     start_background_work(*partition);
   }
   co_await waits.wait(timeout);
@@ -331,8 +330,9 @@ aio::Task<std::vector<Partition::DeleteOutcome>> PartitionSet::delete_records(st
   for (std::size_t i = 0; i < deletions.size(); ++i) {
     if (outcomes[i].error != ErrorCode::kNone) continue;
     outcomes[i].error = is_lost_in_crash ? ErrorCode::kKafkaStorageError : waited[i].error;
-    const Partition* partition = find(deletions[i].key);
-    if (waited[i].is_ok() && partition != nullptr) outcomes[i].low_watermark = partition->low_watermark();
+    if (!waited[i].is_ok()) continue;
+    const Leader* leader = find_leader(deletions[i].key);
+    outcomes[i].low_watermark = leader != nullptr ? leader->low_watermark() : waited[i].end_offset;
   }
   co_return outcomes;
 }
@@ -423,7 +423,8 @@ void PartitionSet::set_peers(PeersPtr peers) {
 
 void PartitionSet::check_lease() {
   std::erase_if(awaiting_lease_, [this](const PartitionKey& key) {
-    return !find(key)->answer_replication_waiters(reactor_.now());
+    Leader* leader = find_leader(key);
+    return leader == nullptr || !leader->acknowledgements().answer_acks_one(reactor_.now());
   });
 }
 
@@ -431,30 +432,34 @@ void PartitionSet::set_lost_leaders(std::set<kafka::NodeId> leaders) {
   if (leaders == lost_leaders_) return;
   lost_leaders_ = std::move(leaders);
   for (auto& [key, partition] : partitions_) {
-    if (is_leader_lost(partition->leader())) partition->announce_replica_change();
+    if (is_leader_lost(partition->leader())) partition->changes().announce_replica_change();
   }
 }
 
-void PartitionSet::send_proposal(Partition& partition) {
+void PartitionSet::send_proposal(Leader& leader) {
   if (!send_proposal_) return;
-  if (auto proposal = partition.take_isr_proposal()) send_proposal_(std::move(*proposal));
+  if (auto proposal = leader.take_isr_proposal()) send_proposal_(std::move(*proposal));
 }
 
 void PartitionSet::on_follower_fetch(Partition& partition, const FollowerFetch& fetch) {
-  partition.on_follower_fetch(fetch, reactor_.now());
-  send_proposal(partition);
+  Leader* leader = partition.as_leader();
+  if (leader == nullptr) return;
+  leader->on_follower_fetch(fetch, reactor_.now());
+  send_proposal(*leader);
 }
 
 void PartitionSet::check_isr(Partition& partition) {
-  partition.check_isr(reactor_.now());
-  send_proposal(partition);
+  Leader* leader = partition.as_leader();
+  if (leader == nullptr) return;
+  leader->check_isr(reactor_.now());
+  send_proposal(*leader);
 }
 
 void PartitionSet::on_isr_answer(const PartitionKey& key, const IsrAnswer& answer) {
-  Partition* partition = find(key);
-  if (partition == nullptr) return;
-  partition->on_isr_answer(answer, reactor_.now());
-  send_proposal(*partition);
+  Leader* leader = find_leader(key);
+  if (leader == nullptr) return;
+  leader->on_isr_answer(answer, reactor_.now());
+  send_proposal(*leader);
 }
 
 }  // namespace penstock::replication

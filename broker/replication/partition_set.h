@@ -74,6 +74,8 @@ class PartitionSet {
 
   // Null when there is none. Not kept across a suspension.
   Partition* find(const PartitionKey& key);
+  // Returns null unless this broker leads the partition.
+  Leader* find_leader(const PartitionKey& key);
   void add(std::unique_ptr<Partition> partition);
   // Everybody who waits is answered. The log is given back, to be closed or deleted; null when there is none.
   std::unique_ptr<storage::Log> remove(const PartitionKey& key);
@@ -94,8 +96,8 @@ class PartitionSet {
     PartitionKey key;
     kafka::Offset before;  // -1: the high watermark.
   };
-  aio::Task<std::vector<Partition::DeleteOutcome>> delete_records(std::vector<Deletion> deletions,
-                                                                  base::Duration timeout);
+  aio::Task<std::vector<DeleteOutcome>> delete_records(std::vector<Deletion> deletions,
+                                                       base::Duration timeout);
 
   // Appends in the order of the items; with acks=all resumes when all are replicated, failed or timed out.
   aio::Task<std::vector<AppendOutcome>> produce(ProduceBatch batch);
@@ -211,7 +213,7 @@ class PartitionSet {
   void follow_up(Partition& partition, std::int16_t acks, AppendOutcome& outcome, CommitWaits& waits);
   // Checks beside the reactor, then appends.
   aio::Task<> append_late(Produce& produce, std::size_t i);
-  void send_proposal(Partition& partition);
+  void send_proposal(Leader& leader);
   aio::Task<> run_job(PartitionKey key, storage::BackgroundJob job);
   aio::Task<> end_truncation(PartitionKey key);
 

@@ -103,19 +103,19 @@ aio::Task<> PartitionSet::wait_past(PartitionKey key, kafka::Offset offset, aio:
   Partition* partition = find(key);
   if (partition == nullptr || partition->high_watermark() > offset) co_return;
   Watch watch(reactor_);
-  partition->wait_change(watch);
+  partition->changes().add(watch);
   const auto registration = given_up.on_cancel([done = watch.done] { done.set(false); });
   co_await watch.done.wait();
 }
 
 aio::Task<ErrorCode> PartitionSet::wait_committed(PartitionKey key, kafka::Offset end_offset,
                                                   base::Duration timeout) {
-  Partition* partition = find(key);
-  if (partition == nullptr || partition->role() != Role::kLeader) co_return ErrorCode::kNotLeaderOrFollower;
+  Leader* leader = find_leader(key);
+  if (leader == nullptr) co_return ErrorCode::kNotLeaderOrFollower;
   AppendOutcome outcome;
   outcome.end_offset = end_offset;
   CommitWaits waits(reactor_);
-  waits.add_commit(*partition, outcome);
+  waits.add_write(*leader, -1, outcome);
   co_await waits.wait(timeout);
   co_return outcome.error;
 }

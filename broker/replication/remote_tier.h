@@ -27,7 +27,7 @@ class RemoteTier {
   virtual ~RemoteTier() = default;
 
   // Never waits. If the records are not in memory yet, it returns nothing and downloads them in the
-  // background. Partition::announce_remote_read() then says when to call again.
+  // background. ChangeWaiters::announce_remote_read() then says when to call again.
   virtual std::optional<base::Result<storage::ReadResult>> poll_read(Partition& partition,
                                                                      const RemoteRead& read) = 0;
 

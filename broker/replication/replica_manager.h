@@ -164,8 +164,9 @@ class ReplicaManager {
                                                          std::vector<TransactionMarker> markers,
                                                          base::Duration timeout);
   // Moves the beginnings; an outcome per deletion, in their order.
-  aio::Task<std::vector<Partition::DeleteOutcome>> delete_records(
-      aio::Reactor& home, std::vector<PartitionSet::Deletion> deletions, base::Duration timeout);
+  aio::Task<std::vector<DeleteOutcome>> delete_records(aio::Reactor& home,
+                                                       std::vector<PartitionSet::Deletion> deletions,
+                                                       base::Duration timeout);
   // Fetches: see fetch.h.
 
   // The rates of throttled replicas, in bytes per second. From any thread.

@@ -11,19 +11,6 @@ namespace penstock::replication {
 
 namespace {
 
-struct ProducePart {
-  aio::Reactor* reactor = nullptr;
-  PartitionSet* set = nullptr;
-  ProduceBatch batch;
-  std::vector<std::size_t> positions;  // Of the items, in the request.
-  std::vector<AppendOutcome> outcomes;
-};
-
-aio::Task<bool> produce_part(ProducePart& part) {
-  part.outcomes = co_await part.set->produce(std::move(part.batch));
-  co_return true;
-}
-
 // What of a request belongs to one reactor.
 template <typename Item, typename Outcome>
 struct OwnedPart {
@@ -77,35 +64,22 @@ aio::Task<AppendOutcome> append_here(PartitionSet& set, const PartitionKey& key,
 
 aio::Task<std::vector<AppendOutcome>> produce_in_parts(ReplicaManager& replicas, aio::Reactor& home,
                                                        ProduceBatch batch) {
-  std::vector<AppendOutcome> outcomes(batch.items.size());
-  std::vector<ProducePart> parts;
-  std::vector<std::size_t> part_of(replicas.reactor_count(), SIZE_MAX);
-  for (std::size_t i = 0; i < batch.items.size(); ++i) {
-    const std::size_t index = replicas.owner(batch.items[i].key);
-    if (part_of[index] == SIZE_MAX) {
-      part_of[index] = parts.size();
-      ProducePart& part = parts.emplace_back();
-      part.set = &replicas.set(index);
-      part.reactor = &part.set->reactor();
-      part.batch.acks = batch.acks;
-      part.batch.produce_version = batch.produce_version;
-      part.batch.timeout = batch.timeout;
-      part.batch.owner = batch.owner;
-      part.batch.client = batch.client;
-      part.batch.transaction = batch.transaction;
-      part.batch.may_gather = batch.may_gather;
-    }
-    parts[part_of[index]].batch.items.push_back(batch.items[i]);
-    parts[part_of[index]].positions.push_back(i);
-  }
+  // Each item holds the request's buffer until its part has been appended, not until all are replicated.
+  struct Item : ProduceItem {
+    std::shared_ptr<const void> buffer;
+  };
+  std::vector<Item> items;
+  items.reserve(batch.items.size());
+  for (const ProduceItem& item : std::exchange(batch.items, {})) items.push_back({item, batch.owner});
   batch.owner.reset();
-  co_await scatter(home, parts, produce_part);
-  for (ProducePart& part : parts) {
-    for (std::size_t i = 0; i < part.positions.size(); ++i) {
-      outcomes[part.positions[i]] = std::move(part.outcomes[i]);
-    }
-  }
-  co_return outcomes;
+  const auto run = [&batch](PartitionSet& set, std::vector<Item>&& own) {
+    ProduceBatch part = batch;
+    part.owner = own.front().buffer;
+    part.items.assign(own.begin(), own.end());
+    own.clear();
+    return set.produce(std::move(part));
+  };
+  co_return co_await run_on_owners<AppendOutcome>(replicas, home, std::move(items), run);
 }
 
 }  // namespace
@@ -134,12 +108,12 @@ void ReplicaManager::note_refused(aio::Reactor& home, const std::vector<FirstBat
   }
 }
 
-aio::Task<std::vector<Partition::DeleteOutcome>> ReplicaManager::delete_records(
+aio::Task<std::vector<DeleteOutcome>> ReplicaManager::delete_records(
     aio::Reactor& home, std::vector<PartitionSet::Deletion> deletions, base::Duration timeout) {
   const auto run = [timeout](PartitionSet& set, std::vector<PartitionSet::Deletion> part) {
     return set.delete_records(std::move(part), timeout);
   };
-  co_return co_await run_on_owners<Partition::DeleteOutcome>(*this, home, std::move(deletions), run);
+  co_return co_await run_on_owners<DeleteOutcome>(*this, home, std::move(deletions), run);
 }
 
 aio::Task<std::vector<kafka::ErrorCode>> ReplicaManager::write_markers(aio::Reactor& home,

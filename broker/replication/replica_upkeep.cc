@@ -95,7 +95,7 @@ bool remove_deleted_files(PartitionSet& set) {
 
 bool is_fully_replicated(const Partition& partition) {
   const kafka::Offset end = partition.log_end_offset();
-  return partition.high_watermark() == end && !partition.isr_state().may_shrink_later(end);
+  return partition.high_watermark() == end && !partition.as_leader()->isr().may_shrink_later(end);
 }
 
 // This also starts any disk work that a change has left behind, and retries an unsaved truncation.

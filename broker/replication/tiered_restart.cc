@@ -38,7 +38,7 @@ class RestartAttempt {
     CO_TRY_ASSIGN(storage::TieredStart start, co_await tier->read_start(restart_.key, segment, starts));
     partition = follower();
     if (partition == nullptr) co_return base::Result<>{};
-    CO_TRY(partition->restart_after_remote(std::move(start)));
+    CO_TRY(partition->run_as_follower(&Follower::restart_after_remote, std::move(start)));
     logger.info(
         "Partition {} resumes fetching at offset {}; the offsets from {} up to there stay in remote storage",
         partition->name(), partition->log_end_offset(), partition->log_start_offset());

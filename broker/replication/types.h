@@ -139,13 +139,17 @@ struct AppendOutcome {
   kafka::Offset log_start_offset = kafka::kNoOffset;
   std::vector<kafka::RecordError> record_errors;
   std::string message;
-  bool is_flush_pending = false;        // flush.messages asks for stable storage before the answer.
   bool is_acks_one_replicated = false;  // It has acks=1, and a follower could replace its leader.
   std::int32_t delay_ms = 0;            // The producer is new, and the broker has too many.
   std::size_t unpacked_bytes = 0;
   bool takes_long = false;  // Nothing was appended: check beside the reactor, then append_checked().
 
   bool is_ok() const { return error == kafka::ErrorCode::kNone && !takes_long; }
+};
+
+struct DeleteOutcome {
+  kafka::ErrorCode error{};  // It can be OFFSET_OUT_OF_RANGE or POLICY_VIOLATION.
+  kafka::Offset low_watermark = kafka::kNoOffset;
 };
 
 enum class Isolation : std::int8_t { kReadUncommitted = 0, kReadCommitted = 1, kLogEnd = 2 };

@@ -50,7 +50,7 @@ SharePartition::SharePartition(Context& context, SharePartitionId id, base::Mono
 void SharePartition::open(replication::Partition& partition, const Consumer& consumer) {
   log_name_ = partition.name();
   epochs_.leader_epoch = partition.leader_epoch().value();
-  partition.wait_change(*this);
+  partition.changes().add(*this);
   attach(consumer);
   set_timer(used_at_ + kIdleMax);
   aio::spawn(context_.gate, "share partition load", load(shared_from_this()));

@@ -87,7 +87,7 @@ aio::Task<> PendingReads::run(ReadId id, replication::RemoteRead read, std::stri
 }
 
 void PendingReads::announce(const PartitionKey& key) {
-  if (Partition* partition = context_.set.find(key)) partition->announce_remote_read();
+  if (Partition* partition = context_.set.find(key)) partition->changes().announce_remote_read();
 }
 
 }  // namespace penstock::remote

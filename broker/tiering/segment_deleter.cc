@@ -65,7 +65,10 @@ aio::Task<base::Result<>> SegmentDeleter::delete_expired(PartitionKey key) {
   if (!co_await context_.set.save_offsets())
     co_return base::fail(base::Errc::kIo, "the log start offset could not be checkpointed");
   CO_TRY_ASSIGN(partition, find_unchanged(context_.set, key, stamp));
-  CO_TRY_ASSIGN(deletions, plan(*partition, std::min(log_start, partition->low_watermark())));
+  const replication::Leader* leader = partition->as_leader();
+  if (leader == nullptr)
+    co_return base::fail(base::Errc::kConflict, "this broker no longer leads the partition");
+  CO_TRY_ASSIGN(deletions, plan(*partition, std::min(log_start, leader->low_watermark())));
   if (!partition->log().config().is_tiered)
     co_return co_await delete_after_disabling(key, std::move(deletions));
   Permit is_leader = [this, key, stamp]() -> base::Result<> {

@@ -137,7 +137,7 @@ void Cluster::check_isr(Host& host) {
                      .end = partition.log_end_offset().value(),
                      .high_watermark = partition.high_watermark().value(),
                      .lag_max = partition.config().replica_lag_max,
-                     .isr = &partition.isr_state()},
+                     .isr = partition.as_leader() == nullptr ? nullptr : &partition.as_leader()->isr()},
                     now);
   });
 }

@@ -35,7 +35,7 @@ void FlushChecks::check(Host& host, replication::Partition& partition) {
   const std::int64_t previous = std::exchange(replica_of(host, partition).high_watermark, high_watermark);
   if (partition.role() != replication::Role::kLeader || high_watermark <= previous) return;
   for (const auto& member : cluster_.hosts) {
-    if (member.get() == &host || partition.is_in_sync(kafka::NodeId(member->id())))
+    if (member.get() == &host || partition.as_leader()->isr().is_in_sync(kafka::NodeId(member->id())))
       expect_synced(*member, partition);
   }
 }

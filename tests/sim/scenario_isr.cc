@@ -48,7 +48,7 @@ bool is_proposed(Cluster& cluster, const Cast& cast) {
   const auto* partition =
       cluster.host(cast.leader).run()->parts().services.replicas->set_of(cast.key).find(cast.key);
   if (partition == nullptr || partition->role() != replication::Role::kLeader) return false;
-  const auto& proposed = partition->isr_state().proposed();
+  const auto& proposed = partition->as_leader()->isr().proposed();
   return proposed && std::ranges::count(*proposed, kafka::NodeId(cast.follower), &replication::IsrMember::id);
 }
 

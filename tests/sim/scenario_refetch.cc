@@ -124,7 +124,7 @@ class LongAbsences {
       const bool has_all =
           !writer.written().empty() && partition.high_watermark().value() > writer.written().back().offset;
       const bool lacks_followers =
-          partition.role() == replication::Role::kLeader && partition.isr_state().isr_size() < kNodes;
+          partition.role() == replication::Role::kLeader && partition.as_leader()->isr().isr_size() < kNodes;
       const bool is_readable = !partition.log().is_truncating();
       if (has_all && !lacks_followers && is_readable) ++complete;
     });

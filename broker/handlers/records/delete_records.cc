@@ -66,7 +66,7 @@ aio::Task<DeleteRecordsResponse> handle_delete_records(RequestContext& context,
   }
   co_await ReplicaWaits::wait(context.services.replica_waits, context.reactor, *image, deletions);
   const base::Duration timeout = base::milliseconds(std::max(request.timeout_ms, 0));
-  const std::vector<replication::Partition::DeleteOutcome> outcomes =
+  const std::vector<replication::DeleteOutcome> outcomes =
       co_await context.services.replicas->delete_records(context.reactor, std::move(deletions), timeout);
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     DeletedRow& row = response.topics[wanted[i].topic].partitions[wanted[i].partition];

@@ -22,7 +22,7 @@ std::optional<base::MonoTime> last_peer_contact(replication::ReplicaManager& rep
     last = std::max(last, std::optional(contact.heard_at));
   replicas.set(lane).for_each([&last](const replication::Partition& partition) {
     if (partition.role() == replication::Role::kLeader)
-      last = std::max(last, partition.isr_state().last_fetch_time());
+      last = std::max(last, partition.as_leader()->isr().last_fetch_time());
   });
   return last;
 }

@@ -369,7 +369,8 @@ TEST_P(LogCleanerTest, TombstonesStayUntilAFollowerThatIsCatchingUpHasFetchedThe
     scheduler_.run_for(seconds(3));
   };
   for (int i = 0; i < 4; ++i) {
-    manager_->set_of(key_of(0)).find(key_of(0))->on_follower_fetch(fetch_of(2, 1), scheduler_.now());
+    manager_->set_of(key_of(0)).find(key_of(0))->as_leader()->on_follower_fetch(fetch_of(2, 1),
+                                                                                scheduler_.now());
     clean_again();
   }
   EXPECT_GT(log(0).cleaned_until(), Offset{60});

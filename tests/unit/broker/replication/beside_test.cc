@@ -244,7 +244,8 @@ TEST_F(BesideTest, ATruncationHoldsUpNobodyAndTheReplicaGoesOnAfterIt) {
   host(2, 2);  // Follows now.
   shard_.set_blocking_max(kDiskWait);
   shard_.post([&] {
-    EXPECT_TRUE(partition.truncate_to_agreement({.epoch = LeaderEpoch(1), .end_offset = Offset(12)}));
+    EXPECT_TRUE(partition.run_as_follower(&Follower::truncate_to_agreement,
+                                          {.epoch = LeaderEpoch(1), .end_offset = Offset(12)}));
     manager_->set(0).start_background_work(partition);
   });
   scheduler_.run_for(milliseconds(1));

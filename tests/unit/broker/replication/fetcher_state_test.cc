@@ -390,7 +390,8 @@ TEST_F(FetcherStateTest, AQuietPartitionReportsATruncationAConfigAndAFailure) {
   respond({records_for(0, 0, 2), answer_for(1)});
   ask();
   respond({});
-  ASSERT_TRUE(partition(0).truncate_to_agreement({.epoch = LeaderEpoch(3), .end_offset = Offset(0)}));
+  ASSERT_TRUE(partition(0).run_as_follower(&Follower::truncate_to_agreement,
+                                           {.epoch = LeaderEpoch(3), .end_offset = Offset(0)}));
   set_.start_background_work(partition(0));
   scheduler_.run_for(seconds(1));
   ASSERT_EQ(ask(), std::vector{0});

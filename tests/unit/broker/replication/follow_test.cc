@@ -37,12 +37,14 @@ class FollowTest : public ::testing::Test {
     return batch;
   }
   base::Result<> take(const base::Bytes& records, std::int64_t high_watermark, std::int64_t log_start = 0) {
-    return partition_->append_from_leader(
+    return partition_->run_as_follower(
+        &Follower::append_from_leader,
         {.records = records, .high_watermark = Offset(high_watermark), .log_start_offset = Offset(log_start)},
         kWallMs);
   }
   base::Result<> agree(int epoch, std::int64_t end) {
-    return partition_->truncate_to_agreement({.epoch = LeaderEpoch(epoch), .end_offset = Offset(end)});
+    return partition_->run_as_follower(&Follower::truncate_to_agreement,
+                                       {.epoch = LeaderEpoch(epoch), .end_offset = Offset(end)});
   }
   std::int64_t end() const { return partition_->log_end_offset().value(); }
   std::int64_t committed() const { return partition_->high_watermark().value(); }
@@ -75,8 +77,8 @@ TEST_F(FollowTest, TakesRecordsHighWatermarkAndLogStart) {
   EXPECT_EQ(committed(), 1);
   ASSERT_TRUE(take(batch_at(3, 2, 3), 9));
   EXPECT_EQ(committed(), 5) << "no further than the log goes";
-  EXPECT_EQ(partition_->position().last_epoch, LeaderEpoch(3));
-  EXPECT_EQ(partition_->position().fetch_offset, Offset(5));
+  EXPECT_EQ(partition_->as_follower()->position().last_epoch, LeaderEpoch(3));
+  EXPECT_EQ(partition_->as_follower()->position().fetch_offset, Offset(5));
   ASSERT_TRUE(take({}, 4));
   EXPECT_EQ(committed(), 5) << "what was committed stays so";
   ASSERT_TRUE(take({}, 5, 2));
@@ -145,7 +147,7 @@ TEST_F(FollowTest, TruncatesToWhereTheLogsPart) {
   // The leader has nothing above epoch 3 that we know, and less of that.
   ASSERT_TRUE(agree(3, 6));
   EXPECT_EQ(end(), 6);
-  EXPECT_EQ(partition_->position().last_epoch, LeaderEpoch(3));
+  EXPECT_EQ(partition_->as_follower()->position().last_epoch, LeaderEpoch(3));
 }
 
 TEST_F(FollowTest, ADivergenceBelowTheLogStartLowersIt) {
@@ -165,7 +167,7 @@ TEST_F(FollowTest, AnEpochThatIsUnknownHereTakesAnotherRound) {
   ASSERT_TRUE(take(batch_at(4, 4, 3), 2));
   ASSERT_TRUE(agree(2, 7));  // KIP-279: the leader's epoch 2 ends at 7, we went from 1 to 3 at 4.
   EXPECT_EQ(end(), 4);
-  EXPECT_EQ(partition_->position().last_epoch, LeaderEpoch(1));
+  EXPECT_EQ(partition_->as_follower()->position().last_epoch, LeaderEpoch(1));
 }
 
 TEST_F(FollowTest, AnEpochWithoutRecordsIsForgotten) {
@@ -176,24 +178,24 @@ TEST_F(FollowTest, AnEpochWithoutRecordsIsForgotten) {
   led.leader_epoch = LeaderEpoch(3);
   led.partition_epoch = kafka::PartitionEpoch(3);
   partition_->become_leader(led, {});  // Appended nothing.
-  EXPECT_EQ(partition_->position().last_epoch, LeaderEpoch(3));
+  EXPECT_EQ(partition_->log().latest_epoch(), LeaderEpoch(3));
   follow(4);
-  EXPECT_EQ(partition_->position().last_epoch, LeaderEpoch(2)) << "of the last record";
+  EXPECT_EQ(partition_->as_follower()->position().last_epoch, LeaderEpoch(2)) << "of the last record";
   EXPECT_EQ(end(), 4);
 }
 
 TEST_F(FollowTest, RestartsWithinWhatTheLeaderHas) {
   follow(5);
   ASSERT_TRUE(take(batch_at(0, 4, 1), 4));
-  ASSERT_TRUE(partition_->restart_within(Offset(0), Offset(9)));
+  ASSERT_TRUE(partition_->run_as_follower(&Follower::restart_within, Offset(0), Offset(9)));
   EXPECT_EQ(end(), 4) << "inside: nothing is dropped";
-  ASSERT_TRUE(partition_->restart_within(Offset(0), Offset(2)));
+  ASSERT_TRUE(partition_->run_as_follower(&Follower::restart_within, Offset(0), Offset(2)));
   EXPECT_EQ(end(), 2) << "elected uncleanly";
   EXPECT_LE(committed(), 2);
-  ASSERT_TRUE(partition_->restart_within(Offset(20), Offset(30)));
+  ASSERT_TRUE(partition_->run_as_follower(&Follower::restart_within, Offset(20), Offset(30)));
   EXPECT_EQ(end(), 20) << "away for too long";
   EXPECT_EQ(partition_->log_start_offset(), Offset(20));
-  EXPECT_EQ(partition_->position().last_epoch, kafka::kNoLeaderEpoch);
+  EXPECT_EQ(partition_->as_follower()->position().last_epoch, kafka::kNoLeaderEpoch);
 }
 
 // No checksum covers the epoch of a batch. These logs are what a flipped bit in the last one leaves.
@@ -203,9 +205,10 @@ TEST_F(FollowTest, ALastBatchOfAnEpochThatIsYetToComeIsFetchedAgain) {
   ASSERT_TRUE(take(batch_at(4, 3, 64), 7));
   start();
   follow(0);
-  ASSERT_TRUE(partition_->restart_within(Offset(0), Offset(9))) << "the leader said: out of range";
+  ASSERT_TRUE(partition_->run_as_follower(&Follower::restart_within, Offset(0), Offset(9)))
+      << "the leader said: out of range";
   EXPECT_EQ(end(), 4);
-  EXPECT_EQ(partition_->position().last_epoch, LeaderEpoch(0));
+  EXPECT_EQ(partition_->as_follower()->position().last_epoch, LeaderEpoch(0));
   ASSERT_TRUE(take(batch_at(4, 3, 0), 7));
   EXPECT_EQ(end(), 7);
 }
@@ -239,14 +242,14 @@ TEST_F(FollowTest, AnEpochThatTwoBatchesHaveIsNoDamage) {
   ASSERT_TRUE(take(batch_at(4, 3, 64), 7));
   start();
   follow(0);
-  ASSERT_TRUE(partition_->restart_within(Offset(0), Offset(9)));
+  ASSERT_TRUE(partition_->run_as_follower(&Follower::restart_within, Offset(0), Offset(9)));
   EXPECT_FALSE(take(batch_at(7, 2, 0), 9));
   EXPECT_EQ(end(), 7);
 }
 
 TEST_F(FollowTest, ALogStartInsideABatchIsFollowed) {
   follow(5);
-  ASSERT_TRUE(partition_->restart_within(Offset(7), Offset(10)));
+  ASSERT_TRUE(partition_->run_as_follower(&Follower::restart_within, Offset(7), Offset(10)));
   ASSERT_TRUE(take(batch_at(5, 5, 1), 10, 7));
   EXPECT_EQ(end(), 10);
   EXPECT_EQ(partition_->log_start_offset(), Offset(7));
@@ -256,7 +259,8 @@ TEST_F(FollowTest, ALogStartInsideABatchIsFollowed) {
 TEST_F(FollowTest, ALogThatPartsFromTheLeaderInsideItsFirstBatchBeginsWithThat) {
   follow(5);
   ASSERT_TRUE(take(batch_at(0, 10, 1), 3));
-  ASSERT_TRUE(partition_->truncate_to_agreement({.epoch = LeaderEpoch(1), .end_offset = Offset(7)}));
+  ASSERT_TRUE(partition_->run_as_follower(&Follower::truncate_to_agreement,
+                                          {.epoch = LeaderEpoch(1), .end_offset = Offset(7)}));
   ASSERT_EQ(end(), 7);
   ASSERT_TRUE(take(batch_at(5, 5, 3), 10, 7));
   EXPECT_EQ(end(), 7) << "to be asked for again";
@@ -273,7 +277,7 @@ TEST_F(FollowTest, RestartingTheLogInsideABatchWakesConsumers) {
   follow(5);
   ASSERT_TRUE(take(batch_at(0, 10, 1), 3));
   ASSERT_TRUE(agree(1, 7));
-  partition_->wait_change(change);
+  partition_->changes().add(change);
   ASSERT_TRUE(take(batch_at(5, 5, 3), 10, 7));
   EXPECT_EQ(partition_->log_start_offset(), Offset(7));
   EXPECT_TRUE(change.is_woken);
@@ -303,7 +307,7 @@ TEST_F(FollowTest, FollowingTheSameLeaderAgainDisturbsNobody) {
     int calls = 0;
   } change;
   follow(3);
-  partition_->wait_change(change);
+  partition_->changes().add(change);
   follow(3);
   EXPECT_EQ(change.calls, 0);
   follow(2);
@@ -320,7 +324,7 @@ TEST_F(FollowTest, WhatIsCommittedInSeveralStepsWakesReadersEachTime) {
   follow(3);
   ASSERT_TRUE(take(batch_at(0, 2, 3), 0));
   ASSERT_TRUE(take(batch_at(2, 3, 3), 0));
-  partition_->wait_change(change);
+  partition_->changes().add(change);
   ASSERT_TRUE(take({}, 2));
   EXPECT_EQ(change.calls, 1);
   ASSERT_TRUE(take({}, 5));
@@ -336,8 +340,8 @@ TEST_F(FollowTest, WhatComesAgainAfterATruncationWakesReaders) {
   follow(3);
   ASSERT_TRUE(take(batch_at(0, 8, 3), 8));
   ASSERT_TRUE(take(batch_at(8, 2, 3), 10));
-  ASSERT_TRUE(partition_->restart_within(Offset(0), Offset(8)));
-  partition_->wait_change(change);
+  ASSERT_TRUE(partition_->run_as_follower(&Follower::restart_within, Offset(0), Offset(8)));
+  partition_->changes().add(change);
   ASSERT_TRUE(take(batch_at(8, 2, 3), 10));
   EXPECT_EQ(change.calls, 1);
 }

@@ -37,10 +37,12 @@ class IsrTest : public ::testing::Test {
     base::Bytes batch = batch_of(records);
     return partition_->append({.records = batch, .acks = acks}, decompressor_, now_, kWallMs);
   }
-  void follower(int id, std::int64_t offset) { partition_->on_follower_fetch(fetch_of(id, offset), now_); }
+  void follower(int id, std::int64_t offset) {
+    partition_->as_leader()->on_follower_fetch(fetch_of(id, offset), now_);
+  }
   std::vector<int> proposed() {
     std::vector<int> ids;
-    auto taken = partition_->take_isr_proposal();
+    auto taken = partition_->as_leader()->take_isr_proposal();
     if (!taken) return ids;
     proposal_ = std::move(taken);
     for (const IsrMember& member : proposal_->isr) ids.push_back(member.id.value());
@@ -54,7 +56,7 @@ class IsrTest : public ::testing::Test {
                      .partition_epoch = PartitionEpoch(partition_epoch),
                      .isr = {}};
     for (const int id : isr) answer.isr.emplace_back(id);
-    partition_->on_isr_answer(answer, now_);
+    partition_->as_leader()->on_isr_answer(answer, now_);
   }
   std::int64_t committed() const { return partition_->high_watermark().value(); }
 
@@ -94,7 +96,7 @@ TEST_F(IsrTest, WhoIsProposedCountsBeforeTheControllerAnswers) {
   append(2);
   follower(2, 2);
   now_ += seconds(60);
-  partition_->check_isr(now_);
+  partition_->as_leader()->check_isr(now_);
   EXPECT_EQ(committed(), 0) << "the controller may have it in the ISR already, however long it is silent";
   follower(3, 2);
   EXPECT_EQ(committed(), 2);
@@ -141,14 +143,14 @@ TEST_F(IsrTest, FencedOrEarlierIncarnationsDoNotJoin) {
   partition_->set_peers(peers_of({1, 2, 3}), now_);
   FollowerFetch fetch = fetch_of(3, 2);
   fetch.epoch = kafka::BrokerEpoch(29);
-  partition_->on_follower_fetch(fetch, now_);
+  partition_->as_leader()->on_follower_fetch(fetch, now_);
   EXPECT_TRUE(proposed().empty()) << "the epoch of the process before";
   follower(3, 2);
   EXPECT_FALSE(proposed().empty());
-  partition_->on_follower_fetch(fetch, now_);
+  partition_->as_leader()->on_follower_fetch(fetch, now_);
   answer(ErrorCode::kIneligibleReplica);
   now_ += seconds(1);
-  partition_->on_follower_fetch(fetch, now_);
+  partition_->as_leader()->on_follower_fetch(fetch, now_);
   EXPECT_TRUE(proposed().empty()) << "a late word of the old process changes nothing";
 }
 
@@ -169,11 +171,11 @@ TEST_F(IsrTest, WhoLagsLeavesAndTheHighWatermarkMovesWhenTheControllerAgrees) {
   follower(2, 2);
   EXPECT_EQ(committed(), 0);
   now_ += seconds(29);
-  partition_->check_isr(now_);
+  partition_->as_leader()->check_isr(now_);
   EXPECT_TRUE(proposed().empty());
   follower(2, 2);
   now_ += seconds(2);
-  partition_->check_isr(now_);
+  partition_->as_leader()->check_isr(now_);
   EXPECT_EQ(proposed(), (std::vector<int>{1, 2}));
   EXPECT_EQ(committed(), 0) << "until the controller has agreed the old ISR counts";
   answer(ErrorCode::kNone, {1, 2});
@@ -190,7 +192,7 @@ TEST_F(IsrTest, AFollowerThatKeepsUpWithTheFetchBeforeIsNoLaggard) {
     now_ += seconds(1);
     follower(2, i);  // Always one behind, never with everything.
   }
-  partition_->check_isr(now_);
+  partition_->as_leader()->check_isr(now_);
   EXPECT_TRUE(proposed().empty());
 }
 
@@ -198,12 +200,14 @@ TEST_F(IsrTest, BelowMinIsrNothingIsCommittedAndAcksAllIsRefused) {
   lead({1, 2});
   append(2);
   now_ += seconds(31);
-  partition_->check_isr(now_);
+  partition_->as_leader()->check_isr(now_);
   ASSERT_EQ(proposed(), (std::vector<int>{1}));
   EXPECT_TRUE(append(1, -1).is_ok()) << "not decided yet";
   answer(ErrorCode::kNone, {1});
   EXPECT_EQ(append(1, -1).error, ErrorCode::kNotEnoughReplicas);
-  EXPECT_EQ(partition_->commit_verdict(), ErrorCode::kNotEnoughReplicasAfterAppend);
+  AppendOutcome earlier{.end_offset = Offset(0)};
+  EXPECT_TRUE(partition_->as_leader()->acknowledgements().try_answer(-1, earlier, now_));
+  EXPECT_EQ(earlier.error, ErrorCode::kNotEnoughReplicasAfterAppend);
   EXPECT_EQ(committed(), 0) << "KIP-966";
   follower(2, 3);
   ASSERT_EQ(proposed(), (std::vector<int>{1, 2}));
@@ -232,7 +236,7 @@ TEST_F(IsrTest, RefusalsAreWithdrawnOrLeftToTheImage) {
   EXPECT_EQ(committed(), 0);
   lead({1, 2}, 1, 5);
   now_ += seconds(31);
-  partition_->check_isr(now_);
+  partition_->as_leader()->check_isr(now_);
   EXPECT_EQ(committed(), 1);
 }
 
@@ -246,7 +250,7 @@ TEST_F(IsrTest, LateAnswersAndImagesOfOldChangeNothing) {
   append(1);
   now_ += seconds(31);
   follower(2, 1);
-  partition_->check_isr(now_);
+  partition_->as_leader()->check_isr(now_);
   ASSERT_EQ(proposed(), (std::vector<int>{1, 2}));
   lead({1, 2, 3}, 1, 2);  // The image that we know: the change goes on.
   EXPECT_EQ(committed(), 0);
@@ -268,15 +272,17 @@ TEST_F(IsrTest, TheNearestReplicaThatHasTheOffsetIsPreferred) {
   append(4);
   FollowerFetch fetch = fetch_of(2, 3);
   fetch.log_start_offset = Offset(0);
-  partition_->on_follower_fetch(fetch, now_);
+  partition_->as_leader()->on_follower_fetch(fetch, now_);
   fetch = fetch_of(3, 4);
   fetch.log_start_offset = Offset(2);
-  partition_->on_follower_fetch(fetch, now_);
-  EXPECT_EQ(partition_->preferred_reader("b", Offset(3)), NodeId(3)) << "the one that is further";
-  EXPECT_EQ(partition_->preferred_reader("b", Offset(1)), NodeId(2)) << "the other begins later";
-  EXPECT_EQ(partition_->preferred_reader("a", Offset(1)), kafka::kNoNode) << "the leader is near";
-  EXPECT_EQ(partition_->preferred_reader("c", Offset(1)), kafka::kNoNode);
-  EXPECT_EQ(partition_->preferred_reader("", Offset(1)), kafka::kNoNode);
+  partition_->as_leader()->on_follower_fetch(fetch, now_);
+  EXPECT_EQ(partition_->as_leader()->preferred_reader("b", Offset(3)), NodeId(3))
+      << "the one that is further";
+  EXPECT_EQ(partition_->as_leader()->preferred_reader("b", Offset(1)), NodeId(2)) << "the other begins later";
+  EXPECT_EQ(partition_->as_leader()->preferred_reader("a", Offset(1)), kafka::kNoNode)
+      << "the leader is near";
+  EXPECT_EQ(partition_->as_leader()->preferred_reader("c", Offset(1)), kafka::kNoNode);
+  EXPECT_EQ(partition_->as_leader()->preferred_reader("", Offset(1)), kafka::kNoNode);
 }
 
 TEST_F(IsrTest, TheHighWatermarkDoesNotWaitForAReplicaThatObeysItsThrottle) {
@@ -295,9 +301,10 @@ TEST_F(IsrTest, TheHighWatermarkDoesNotWaitForAReplicaThatObeysItsThrottle) {
   append(5);
   follower(2, 10);
   EXPECT_EQ(committed(), 10);
-  EXPECT_FALSE(partition_->is_awaited(NodeId(3), now_));
+  EXPECT_FALSE(partition_->as_leader()->is_awaited(NodeId(3), now_));
   follower(3, 5);
-  EXPECT_TRUE(partition_->is_awaited(NodeId(3), now_)) << "it has all that the leader had at its last fetch";
+  EXPECT_TRUE(partition_->as_leader()->is_awaited(NodeId(3), now_))
+      << "it has all that the leader had at its last fetch";
 }
 
 }  // namespace

@@ -130,14 +130,15 @@ TEST_P(OpenFilesTest, ATruncatedReplicaWaitsUntilItsCheckpointCanBeWritten) {
   for (const bool is_elected : {false, true}) {
     base::Bytes batch = batch_of(2);
     kafka::set_leader_epoch(batch, kafka::LeaderEpoch(1));
-    ASSERT_TRUE(partition.append_from_leader({.records = batch}, kWallMs));
+    ASSERT_TRUE(partition.run_as_follower(&Follower::append_from_leader, {.records = batch}, kWallMs));
     ASSERT_TRUE(partition.log().flush());
     scheduler_.run_for(milliseconds(config_.high_watermark_checkpoint_interval_ms() + 100));
     watched_.watch([](std::string_view call, const std::string& path) -> base::Result<> {
       if (call != "open" || !path.contains("offset-checkpoint")) return {};
       return base::fail(base::Errc::kLimitExceeded, "too many open files");
     });
-    EXPECT_TRUE(partition.truncate_to_agreement({.epoch = kafka::LeaderEpoch(1), .end_offset = Offset(0)}));
+    EXPECT_TRUE(partition.run_as_follower(&Follower::truncate_to_agreement,
+                                          {.epoch = kafka::LeaderEpoch(1), .end_offset = Offset(0)}));
     set.start_background_work(partition);
     scheduler_.run_for(seconds(1));
     if (is_elected) elect(1, 4);

@@ -62,7 +62,9 @@ class PartitionTest : public ::testing::Test {
     EXPECT_TRUE(partition_->finish_read(outcome));
     return outcome;
   }
-  void follower(int id, std::int64_t offset) { partition_->on_follower_fetch(fetch_of(id, offset), now_); }
+  void follower(int id, std::int64_t offset) {
+    partition_->as_leader()->on_follower_fetch(fetch_of(id, offset), now_);
+  }
 
   penstock::testing::SimDisk disk_;
   kafka::Decompressor decompressor_;
@@ -179,7 +181,7 @@ TEST_F(PartitionTest, AcksAllWaitsForTheWholeIsr) {
   EXPECT_EQ(partition_->high_watermark(), Offset(0));
   Commit commit;
   commit.required = appended.end_offset;
-  partition_->wait_commit(commit);
+  partition_->as_leader()->acknowledgements().wait(-1, commit);
   follower(2, 2);
   EXPECT_FALSE(commit.error) << "the third replica has nothing yet";
   follower(3, 1);
@@ -197,10 +199,10 @@ TEST_F(PartitionTest, ReplicaAboutToJoinHoldsTheHighWatermarkBack) {
   follower(2, 0);  // Caught up with an empty log.
   append(batch_of(4));
   EXPECT_EQ(partition_->high_watermark(), Offset(0));
-  partition_->on_isr_answer({.proposed_in = LeaderEpoch(0),
-                             .proposed_on = kafka::PartitionEpoch(0),
-                             .error = ErrorCode::kIneligibleReplica},
-                            now_);
+  partition_->as_leader()->on_isr_answer({.proposed_in = LeaderEpoch(0),
+                                          .proposed_on = kafka::PartitionEpoch(0),
+                                          .error = ErrorCode::kIneligibleReplica},
+                                         now_);
   EXPECT_EQ(partition_->high_watermark(), Offset(0)) << "it may still join at its next fetch";
   now_ += base::seconds(31);  // It has fallen behind for longer than replica.lag.time.max.ms.
   append(batch_of(1));
@@ -225,9 +227,9 @@ TEST_F(PartitionTest, WhoWaitsIsAnsweredWhenLeadershipEnds) {
   lead({1, 2}, {1, 2});
   Commit commit;
   commit.required = append(batch_of(1)).end_offset;
-  partition_->wait_commit(commit);
+  partition_->as_leader()->acknowledgements().wait(-1, commit);
   Change change;
-  partition_->wait_change(change);
+  partition_->changes().add(change);
   partition_->resign(Role::kFollower, kafka::NodeId(2), LeaderEpoch(1));
   EXPECT_EQ(commit.error, ErrorCode::kNotLeaderOrFollower);
   EXPECT_TRUE(change.must);
@@ -244,8 +246,8 @@ TEST_F(PartitionTest, ReadersHearOfWhatBecomesReadable) {
   Change consumer;
   Change replica;
   replica.isolation = Isolation::kLogEnd;
-  partition_->wait_change(consumer);
-  partition_->wait_change(replica);
+  partition_->changes().add(consumer);
+  partition_->changes().add(replica);
   append(batch_of(2));
   EXPECT_EQ(consumer.calls, 0);
   EXPECT_EQ(replica.calls, 1);
@@ -276,7 +278,7 @@ TEST_F(TransactionsTest, WhoReadsCommittedRecordsWakesWhenTheTransactionHasEnded
   Change committed;
   committed.isolation = Isolation::kReadCommitted;
   committed.bytes_wanted = 500;
-  partition_->wait_change(committed);
+  partition_->changes().add(committed);
   begin(50, 7);
   begin(50, 8);
   follower(2, 100);
@@ -419,7 +421,7 @@ TEST_F(PartitionTest, DeleteRecordsMovesTheStart) {
   lead();
   append(batch_of(6));
   Change change;
-  partition_->wait_change(change);
+  partition_->changes().add(change);
   EXPECT_EQ(partition_->delete_records(Offset(7)).error, ErrorCode::kOffsetOutOfRange);
   EXPECT_EQ(partition_->delete_records(Offset(-2)).error, ErrorCode::kOffsetOutOfRange);
   EXPECT_EQ(partition_->delete_records(Offset(2)).low_watermark, Offset(2));
@@ -434,19 +436,19 @@ TEST_F(PartitionTest, DeleteRecordsMovesTheStart) {
 TEST_F(PartitionTest, WithFlushMessagesNothingIsCommittedBeforeItIsFlushed) {
   make({}, {.flush_messages = 1});
   lead();
-  const AppendOutcome first = append(batch_of(1));
-  EXPECT_TRUE(first.is_flush_pending);
+  AppendOutcome first = append(batch_of(1));
+  EXPECT_FALSE(partition_->as_leader()->acknowledgements().try_answer(1, first, now_));
   EXPECT_EQ(partition_->high_watermark(), Offset(0));
   Commit all;
   all.required = first.end_offset;
-  partition_->wait_commit(all);
+  partition_->as_leader()->acknowledgements().wait(-1, all);
   ASSERT_TRUE(partition_->is_flush_wanted());
   storage::FlushJob job = partition_->begin_flush();
   EXPECT_FALSE(partition_->is_flush_wanted()) << "one at a time";
   const AppendOutcome second = append(batch_of(1), 1);
   Commit flushed;
   flushed.required = second.end_offset;
-  partition_->wait_flush(flushed);
+  partition_->as_leader()->acknowledgements().wait(1, flushed);
   partition_->end_flush(job, job.run(), now_, kWallMs);
   EXPECT_EQ(all.error, ErrorCode::kNone);
   EXPECT_EQ(partition_->high_watermark(), Offset(1));
@@ -469,7 +471,7 @@ TEST_F(PartitionTest, ARestoredAppendThatFailsAfterItsGapFillerWakesFollowers) {
   restored.become_leader(replica_of({1, 2}, {1, 2}, 0, 1), now_);
   Change change;
   change.isolation = Isolation::kLogEnd;
-  restored.wait_change(change);
+  restored.changes().add(change);
   // The filler fits the first segment, and the batch needs a second one.
   watched.watch([](std::string_view call, const std::string& path) -> base::Result<> {
     if (call == "open" && path.contains("00005."))
@@ -488,7 +490,7 @@ TEST_F(PartitionTest, AfterADiskErrorItIsOffline) {
   lead({1, 2}, {1, 2});
   Commit commit;
   commit.required = append(batch_of(1)).end_offset;
-  partition_->wait_commit(commit);
+  partition_->as_leader()->acknowledgements().wait(-1, commit);
   partition_->fail(base::Error(base::Errc::kIo, "write orders-0: input/output error"));
   EXPECT_EQ(commit.error, ErrorCode::kKafkaStorageError);
   EXPECT_EQ(append(batch_of(1)).error, ErrorCode::kKafkaStorageError);

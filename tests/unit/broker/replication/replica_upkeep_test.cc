@@ -104,8 +104,8 @@ TEST_F(ReplicaUpkeepTest, AFollowerThatNeverFetchesLeavesTheIsrOfAQuietPartition
   set.on_follower_fetch(*set.find(key_of(0)), fetch_of(2, 0));
   scheduler_.run_for(seconds(46));
   EXPECT_EQ(set.keys(Sweep::kIsr), std::vector{key_of(1)});
-  EXPECT_FALSE(set.find(key_of(0))->take_isr_proposal());
-  EXPECT_TRUE(set.find(key_of(1))->take_isr_proposal());
+  EXPECT_FALSE(set.find(key_of(0))->as_leader()->take_isr_proposal());
+  EXPECT_TRUE(set.find(key_of(1))->as_leader()->take_isr_proposal());
 }
 
 TEST_F(ReplicaUpkeepTest, TheFlushSchedulerSkipsAQuietPartitionOnlyWhileNoFlushCanBecomeDue) {
@@ -166,13 +166,14 @@ TEST_F(ReplicaUpkeepTest, ATruncationThatMeetsDamageTakesOnlyItsPartitionOffline
     base::Bytes batch = batch_of(2);
     kafka::set_base_offset(batch, Offset(base));
     kafka::set_leader_epoch(batch, LeaderEpoch(1));
-    ASSERT_TRUE(partition.append_from_leader({.records = batch}, kWallMs));
+    ASSERT_TRUE(partition.run_as_follower(&Follower::append_from_leader, {.records = batch}, kWallMs));
   }
   LocalChanges another;
   another.hosted.push_back({replica_of({1}, {1}, 3, 1), {}});
   run(finish(manager_->apply(home_, std::move(another))));
   disk_.corrupt(kDataDirectory + "/orders-0/00000000000000000000.log", 8, 0x70);  // The first batch's length.
-  ASSERT_TRUE(partition.truncate_to_agreement({.epoch = LeaderEpoch(1), .end_offset = Offset(4)}));
+  ASSERT_TRUE(partition.run_as_follower(&Follower::truncate_to_agreement,
+                                        {.epoch = LeaderEpoch(1), .end_offset = Offset(4)}));
   manager_->set(0).start_background_work(partition);
   scheduler_.run_for(milliseconds(2 * config_.retention_check_interval_ms() + 1000));
   EXPECT_EQ(partition.role(), Role::kOffline);
@@ -286,13 +287,14 @@ TEST_F(ReplicaUpkeepTest, ATruncationIsInTheCheckpointFilesBeforeAnythingIsAppen
     base::Bytes batch = batch_of(2);
     kafka::set_base_offset(batch, Offset(base));
     kafka::set_leader_epoch(batch, LeaderEpoch(1));
-    ASSERT_TRUE(partition.append_from_leader({.records = batch}, kWallMs));
+    ASSERT_TRUE(partition.run_as_follower(&Follower::append_from_leader, {.records = batch}, kWallMs));
   }
   ASSERT_TRUE(partition.log().flush());
   scheduler_.run_for(milliseconds(config_.high_watermark_checkpoint_interval_ms() + 100));
   EXPECT_EQ(saved(), "0\n1\norders 0 8\n");
 
-  ASSERT_TRUE(partition.truncate_to_agreement({.epoch = LeaderEpoch(1), .end_offset = Offset(4)}));
+  ASSERT_TRUE(partition.run_as_follower(&Follower::truncate_to_agreement,
+                                        {.epoch = LeaderEpoch(1), .end_offset = Offset(4)}));
   EXPECT_TRUE(partition.is_flush_awaited());
   manager_->set(0).start_background_work(partition);
   scheduler_.run_for(milliseconds(200));
@@ -300,7 +302,8 @@ TEST_F(ReplicaUpkeepTest, ATruncationIsInTheCheckpointFilesBeforeAnythingIsAppen
   EXPECT_EQ(saved(), "0\n1\norders 0 4\n");
 
   // One that is elected then leads only after it.
-  ASSERT_TRUE(partition.truncate_to_agreement({.epoch = LeaderEpoch(1), .end_offset = Offset(2)}));
+  ASSERT_TRUE(partition.run_as_follower(&Follower::truncate_to_agreement,
+                                        {.epoch = LeaderEpoch(1), .end_offset = Offset(2)}));
   host(1, 4);
   EXPECT_EQ(partition.role(), Role::kLeader);
   EXPECT_EQ(saved(), "0\n1\norders 0 2\n");

@@ -482,7 +482,7 @@ TEST_P(ShareManagerTest, AFetchSleepsDuringADownload) {
   begin_fetch(connect("a"), seconds(2));
   scheduler_.run_for(milliseconds(100));
   EXPECT_EQ(tier.polls, 1);
-  set.reactor().post([&partition] { partition.announce_remote_read(); });
+  set.reactor().post([&partition] { partition.changes().announce_remote_read(); });
   scheduler_.run_for(milliseconds(100));
   EXPECT_EQ(tier.polls, 2);
   scheduler_.run_for(milliseconds(500));

@@ -165,7 +165,7 @@ class IdleFetchTest : public DataPathTest, public ::testing::WithParamInterface<
   replication::Partition& replica(int index) { return *manager_->set(0).find(key_of(index)); }
   bool shrinks(int index) {
     replica(index).check_isr(owner_.now());
-    return replica(index).isr_state().is_change_under_way();
+    return replica(index).as_leader()->isr().is_change_under_way();
   }
   // Watches partition 0 for a consumer in the rack "b", and returns whether `change` is reported.
   bool wakes_rack_watch(const std::function<void()>& change) {
@@ -261,7 +261,7 @@ TEST_P(IdleFetchTest, AFollowerStaysCaughtUpWithoutReadsUntilThePartitionGrows) 
   const base::MonoTime before = owner_.now();
   EXPECT_TRUE(fetch().empty());
   EXPECT_EQ(take_reads(), 0);
-  EXPECT_TRUE(replica(9).isr_state().last_fetch_time() >= before);
+  EXPECT_TRUE(replica(9).as_leader()->isr().last_fetch_time() >= before);
   EXPECT_EQ(replica(9).slowest_follower_offset(owner_.now()), Offset(0));
   append({9});
   EXPECT_FALSE(shrinks(9));
@@ -291,10 +291,10 @@ TEST_P(IdleFetchTest, AFollowerReturnsToTheIsrOfAnIdlePartitionOnceItIsUnfenced)
     partition.become_leader(shrunk, owner_.now());
   });
   fetch();
-  EXPECT_FALSE(replica(8).isr_state().is_change_under_way());
+  EXPECT_FALSE(replica(8).as_leader()->isr().is_change_under_way());
   replica(8).set_peers(peers_of({1, kFollower}), owner_.now());
   fetch();
-  EXPECT_TRUE(replica(8).isr_state().is_change_under_way());
+  EXPECT_TRUE(replica(8).as_leader()->isr().is_change_under_way());
 }
 
 TEST_P(IdleFetchTest, ALateFetchOfAnotherSessionCostsOneRead) {

@@ -157,7 +157,8 @@ class StandbyLogTest : public PartitionCoordinatorLogTest {
       kafka::set_leader_epoch(batch, kafka::LeaderEpoch(1));
     }
     reactor_.post([this, batch, high_watermark] {
-      EXPECT_TRUE(set().find(key_of(0))->append_from_leader(
+      EXPECT_TRUE(set().find(key_of(0))->run_as_follower(
+          &Follower::append_from_leader,
           {.records = batch, .high_watermark = Offset(high_watermark), .log_start_offset = Offset(0)},
           kWallMs));
     });
@@ -166,7 +167,8 @@ class StandbyLogTest : public PartitionCoordinatorLogTest {
   void truncate(std::int64_t end) {
     reactor_.post([this, end] {
       replication::Partition& partition = *set().find(key_of(0));
-      EXPECT_TRUE(partition.truncate_to_agreement({kafka::LeaderEpoch(1), Offset(end)}));
+      EXPECT_TRUE(
+          partition.run_as_follower(&Follower::truncate_to_agreement, {kafka::LeaderEpoch(1), Offset(end)}));
     });
     scheduler_.run_for(base::milliseconds(1));
   }

@@ -5,6 +5,7 @@
 
 #include "base/aio/sleep.h"
 #include "broker/peers/read_only_writes.h"
+#include "kafka/error_codes.h"
 #include "kafka/messages/create_topics_request.h"
 #include "kafka/messages/create_topics_response.h"
 #include "kafka/messages/fetch_request.h"

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/coordinator/share/state_messages.h"
 #include "broker/handlers/topics/auto_create.h"
 #include "broker/metadata/controller_api.h"

@@ -31,7 +31,10 @@ int default_compression_level(Compression codec);
 base::Result<> compress(Compression codec, base::ByteSpan in, base::Bytes& out,
                         std::optional<int> level = {});
 
-// Keeps its contexts and its output buffer from call to call, and gives a buffer that grew large back.
+class DecompressionScope;
+
+// Keeps its contexts and its output buffer from call to call, and frees a large buffer at the next call.
+// Within a DecompressionScope (decompression_memory.h), a large output waits for memory.
 //
 // Threads: one thread each.
 class Decompressor {
@@ -47,7 +50,12 @@ class Decompressor {
   base::Result<base::ByteSpan> decompress(Compression codec, base::ByteSpan in, std::size_t bytes_max);
 
  private:
+  friend class DecompressionScope;
   struct Contexts;
+
+  void free_large_output();
+
+  DecompressionScope* scope_ = nullptr;
   std::unique_ptr<Contexts> contexts_;
   base::Bytes out_;
 };

@@ -1,5 +1,9 @@
+#include <sys/mman.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 #include <fmt/format.h>
 #include <lz4frame.h>
@@ -10,6 +14,7 @@
 
 #include "base/assert.h"
 #include "kafka/compression.h"
+#include "kafka/decompression_memory.h"
 
 namespace penstock::kafka {
 
@@ -22,7 +27,10 @@ using base::Result;
 namespace {
 
 constexpr std::size_t kFirstBufferBytes = 64 << 10;
-constexpr std::size_t kKeptBufferBytes = 4 << 20;  // A larger one is given back at the next call.
+// A buffer doubles up to this size, and is kept for the next call. Beyond it, it grows in steps of this size.
+constexpr std::size_t kKeptBufferBytes = DecompressionMemory::kUncountedBytes;
+// A large buffer gets this much address space at once, because moving it would need twice the memory.
+constexpr std::size_t kLargeCapacityBytes = 256 << 20;
 
 // Java's GZIPInputStream recurses for each empty member, and overflows its stack after some thousands.
 constexpr int kEmptyGzipMembersMax = 100;
@@ -30,7 +38,8 @@ constexpr int kEmptyGzipMembersMax = 100;
 // The output of one call: grows as output comes, up to bytes_max, never by what a header claims.
 class Inflated {
  public:
-  Inflated(Bytes& buffer, std::size_t bytes_max) : buffer_(buffer), bytes_max_(bytes_max) {}
+  Inflated(Bytes& buffer, std::size_t bytes_max, DecompressionScope* scope)
+      : buffer_(buffer), bytes_max_(bytes_max), scope_(scope) {}
 
   // Makes room for at least one more byte.
   // ERRORS: kLimitExceeded.
@@ -39,7 +48,10 @@ class Inflated {
     if (used_ >= bytes_max_) {
       return fail(Errc::kLimitExceeded, fmt::format("decompresses to more than {} bytes", bytes_max_));
     }
-    buffer_.resize(std::min(bytes_max_, std::max(kFirstBufferBytes, buffer_.size() * 2)));
+    const std::size_t size = buffer_.size();
+    resize(std::min(bytes_max_, size < kKeptBufferBytes
+                                    ? std::clamp(size * 2, kFirstBufferBytes, kKeptBufferBytes)
+                                    : size + kKeptBufferBytes));
     return {};
   }
   // ERRORS: kLimitExceeded.
@@ -47,7 +59,7 @@ class Inflated {
     if (more > bytes_max_ - used_) {
       return fail(Errc::kLimitExceeded, fmt::format("decompresses to more than {} bytes", bytes_max_));
     }
-    if (buffer_.size() - used_ < more) buffer_.resize(std::max(used_ + more, kFirstBufferBytes));
+    if (buffer_.size() - used_ < more) resize(std::max(used_ + more, kFirstBufferBytes));
     return {};
   }
   std::uint8_t* at() { return buffer_.data() + used_; }
@@ -56,10 +68,26 @@ class Inflated {
   ByteSpan span() const { return {buffer_.data(), used_}; }
 
  private:
+  void resize(std::size_t bytes) {
+    if (scope_ != nullptr) scope_->reserve(bytes);
+    if (bytes > kKeptBufferBytes) buffer_.reserve(std::min(bytes_max_, kLargeCapacityBytes));
+    buffer_.resize(bytes);
+  }
+
   Bytes& buffer_;
   const std::size_t bytes_max_;
+  DecompressionScope* const scope_;
   std::size_t used_ = 0;
 };
+
+// The allocator may keep a freed buffer resident, and give it to a batch that has reserved much less.
+void discard_pages(Bytes& buffer) {
+  const auto page_bytes = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  void* first = buffer.data();
+  std::size_t bytes = buffer.size();
+  if (std::align(page_bytes, page_bytes, first, bytes) != nullptr)
+    (void)::madvise(first, bytes - bytes % page_bytes, MADV_DONTNEED);
+}
 
 bool begins_with_snappy_magic(ByteSpan in) {
   constexpr std::uint8_t kMagic[] = {0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
@@ -126,10 +154,13 @@ struct Decompressor::Contexts {
   LZ4F_dctx* lz4 = nullptr;
   ZSTD_DCtx* zstd = nullptr;
 
+  // The window of zstd can be as large as the output, so it is not kept after a large batch.
+  void free_zstd() { ZSTD_freeDCtx(std::exchange(zstd, nullptr)); }
+
   ~Contexts() {
     if (has_gzip) inflateEnd(&gzip);
     if (lz4 != nullptr) LZ4F_freeDecompressionContext(lz4);
-    if (zstd != nullptr) ZSTD_freeDCtx(zstd);
+    free_zstd();
   }
 
   Result<> read_gzip(ByteSpan in, Inflated& out);
@@ -233,11 +264,18 @@ Result<> Decompressor::Contexts::read_zstd(ByteSpan in, Inflated& out, std::size
 Decompressor::Decompressor() : contexts_(std::make_unique<Contexts>()) {}
 Decompressor::~Decompressor() = default;
 
+void Decompressor::free_large_output() {
+  if (out_.size() <= kKeptBufferBytes) return;
+  discard_pages(out_);
+  out_ = Bytes();
+  contexts_->free_zstd();
+}
+
 Result<ByteSpan> Decompressor::decompress(Compression codec, ByteSpan in, std::size_t bytes_max) {
   if (codec == Compression::kNone) return in;
-  if (out_.size() > kKeptBufferBytes) out_ = Bytes();
+  free_large_output();
   // One byte more than the cap, so that output of exactly the cap is seen to end.
-  Inflated out(out_, bytes_max + 1);
+  Inflated out(out_, bytes_max + 1, scope_);
   switch (codec) {
     case Compression::kNone:
       break;
@@ -252,6 +290,7 @@ Result<ByteSpan> Decompressor::decompress(Compression codec, ByteSpan in, std::s
       break;
     case Compression::kZstd:
       TRY(contexts_->read_zstd(in, out, bytes_max));
+      if (out_.size() > kKeptBufferBytes) contexts_->free_zstd();
       break;
   }
   if (out.span().size() > bytes_max) {

@@ -269,7 +269,10 @@ std::size_t end_of_varint(ByteSpan bytes, std::size_t at) {
 // Returns the records with the offset deltas 0, 1, 2, ... Kafka accepts any deltas, and some clients send 0
 // for every record. REQUIRES: the records are well-formed.
 base::Bytes renumber_records(const RecordBatchView& batch, ByteSpan records) {
+  // A delta grows by at most four bytes, and the record's length by one. Growing by doubling would need more.
+  constexpr std::size_t kRecordGrowthBytesMax = 5;
   base::ByteWriter out;
+  out.reserve(records.size() + static_cast<std::size_t>(batch.count()) * kRecordGrowthBytesMax);
   RecordCursor cursor(batch, records);
   Record record;
   for (std::int32_t index = 0; cursor.next(record); ++index) {

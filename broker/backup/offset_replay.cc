@@ -6,6 +6,7 @@
 
 #include "broker/backup/commit_history.h"
 #include "broker/backup/markers.h"
+#include "kafka/decompression_memory.h"
 
 namespace penstock::backup {
 
@@ -27,6 +28,7 @@ base::Result<> OffsetReplay::replay(const kafka::RecordBatchView& batch) {
     end_transaction(batch);
     return {};
   }
+  const kafka::DecompressionScope scope(decompressor_);
   TRY_ASSIGN(const base::ByteSpan records, batch.records(decompressor_, kOffsetBatchBytesMax));
   kafka::RecordCursor cursor(batch, records);
   for (kafka::Record record; cursor.next(record);) TRY(replay_record(batch, record));

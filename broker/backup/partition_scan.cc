@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/backup/markers.h"
+#include "kafka/decompression_memory.h"
 #include "kafka/record.h"
 
 namespace penstock::backup {
@@ -69,6 +70,7 @@ base::Result<> PartitionScan::add_records(const kafka::RecordBatchView& batch) {
     if (result_.cut_offset) result_.early_records_after += batch.count();
     return {};
   }
+  const kafka::DecompressionScope scope(decompressor_);
   TRY_ASSIGN(const base::ByteSpan records, batch.records(decompressor_, INT32_MAX));
   kafka::RecordCursor cursor(batch, records);
   for (kafka::Record record; cursor.next(record);) {

@@ -5,6 +5,7 @@
 
 #include "broker/backup/markers.h"
 #include "kafka/compression.h"
+#include "kafka/decompression_memory.h"
 #include "kafka/record.h"
 #include "kafka/record_batch.h"
 #include "kafka/record_batch_builder.h"
@@ -20,6 +21,7 @@ base::Result<> trim_batch(const kafka::RecordBatchView& batch, std::int64_t star
   TRY(kafka::check_batch(batch));
   if (batch.count() == 0) return {};
   kafka::Decompressor decompressor;
+  const kafka::DecompressionScope scope(decompressor);
   TRY_ASSIGN(const base::ByteSpan records, batch.records(decompressor, INT32_MAX));
   kafka::RecordBatchBuilder builder({.base_offset = batch.base_offset(),
                                      .compression = batch.compression(),

@@ -9,6 +9,7 @@
 #include "base/saturating.h"
 #include "broker/replication/gap_guard.h"
 #include "broker/replication/restored_append.h"
+#include "kafka/decompression_memory.h"
 #include "kafka/record_batch_builder.h"
 #include "kafka/record_validation.h"
 
@@ -45,14 +46,31 @@ void erase_producer(std::vector<OpenTransaction>& transactions, const kafka::Rec
                 [&](const OpenTransaction& open) { return open.producer_id == batch.producer_id().value(); });
 }
 
+// Returns nothing if the batch cannot be read.
+std::vector<RecordDigest> digests_at_offsets_of(const std::vector<RecordDigest>& wanted,
+                                                const kafka::RecordBatchView& batch) {
+  std::vector<RecordDigest> found;
+  kafka::Decompressor decompressor;
+  const auto visited = visit_record_digests(batch, decompressor, [&](const RecordDigest& digest) {
+    if (found.size() < wanted.size() &&
+        std::ranges::find(wanted, digest.offset, &RecordDigest::offset) != wanted.end())
+      found.push_back(digest);
+  });
+  return visited ? found : std::vector<RecordDigest>();
+}
+
 }  // namespace
 
 base::Result<LocalLog> LocalLog::of(std::int64_t start, std::int64_t end, base::ByteSpan last_batch) {
   LocalLog log{.start = start, .end = end};
   if (last_batch.empty()) return log;
   TRY_ASSIGN(const auto batch, kafka::RecordBatchView::parse(last_batch));
-  TRY_ASSIGN(const auto digests, digest_records(batch));
-  log.last_records.assign(digests.end() - std::min(std::ssize(digests), kComparedRecordsMax), digests.end());
+  kafka::Decompressor decompressor;
+  const kafka::DecompressionScope scope(decompressor);
+  std::int64_t records_left = batch.count();
+  TRY(visit_record_digests(batch, decompressor, [&](const RecordDigest& digest) {
+    if (--records_left < kComparedRecordsMax) log.last_records.push_back(digest);
+  }));
   return log;
 }
 
@@ -187,9 +205,8 @@ bool PartitionCopy::compare(const FetchedPartition& fetched, Step& step) {
     const kafka::RecordBatchView& batch = **next;
     has_batch = true;
     if (!batch.is_crc_valid() || batch.base_offset().value() >= local_.end) break;
-    for (const RecordDigest& theirs : digest_records(batch).value_or(std::vector<RecordDigest>())) {
+    for (const RecordDigest& theirs : digests_at_offsets_of(local_.last_records, batch)) {
       const auto ours = std::ranges::find(local_.last_records, theirs.offset, &RecordDigest::offset);
-      if (ours == local_.last_records.end()) continue;
       has_match = true;
       if (ours->hash == theirs.hash) continue;
       stop("Diverged",

@@ -76,6 +76,7 @@ struct DiskReads {
   // Of `threads` that may block. Only where nearly every kind is in full use does a flush wait, for one of
   // them to end and not for those behind it.
   void share(std::size_t threads) {
+    validations.set_max(threads * 4 / 5);
     replays.set_max(threads * 2 / 5);
     consumers.set_max(threads * 3 / 10);
     for (ReadPlaces* kind : {&followers, &loads, &truncations}) kind->set_max(threads / 5);
@@ -97,6 +98,9 @@ struct DiskReads {
   ReadPlaces replays{4};
   // Of those who follow a coordinator's log, with what they do about it. They wait while others load.
   ReadPlaces standbys{1};
+  // Produced batches that are too large to validate on a reactor. They may wait for memory to decompress in,
+  // so they must leave some threads to the flushes, however many reactors there are.
+  ReadPlaces validations{8};
   std::atomic<int> loads_running = 0;
 };
 

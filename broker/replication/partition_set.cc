@@ -11,6 +11,7 @@
 #include "broker/replication/offset_search.h"
 #include "broker/replication/restored_append.h"
 #include "broker/storage/truncation.h"
+#include "kafka/decompression_memory.h"
 #include "kafka/mirror_configs.h"
 
 namespace penstock::replication {
@@ -100,6 +101,16 @@ struct PartitionSet::Produce {
   Produce(ProduceBatch of, aio::Reactor& reactor)
       : batch(std::move(of)), outcomes(batch.items.size()), waits(reactor) {}
 
+  // A compressed batch of a few bytes can have a thousand invalid records. Beyond the limit, a batch reports
+  // only its own error, which then applies to all of its records.
+  void limit_record_errors(AppendOutcome& outcome) {
+    constexpr std::size_t kRecordErrorsPerRequestMax = 2000;
+    if (record_errors >= kRecordErrorsPerRequestMax)
+      outcome.record_errors = std::vector<kafka::RecordError>();
+    record_errors += outcome.record_errors.size();
+  }
+
+  std::size_t record_errors = 0;
   ProduceBatch batch;
   std::vector<AppendOutcome> outcomes;
   CommitWaits waits;
@@ -228,6 +239,7 @@ void PartitionSet::append_item(Produce& produce, std::size_t i) {
       unwritten_.push_back({.partition = partition, .produce = &produce, .item = i});
     }
     outcome = partition->append(request, decompressor_, now, reactor_.wall_ms());
+    produce.limit_record_errors(outcome);
     note_if_retriable(item, outcome);
     late_appends_.unpacked(outcome.unpacked_bytes);
   }
@@ -294,16 +306,19 @@ aio::Task<> PartitionSet::append_late(Produce& produce, std::size_t i) {
   Partition* partition = gate_.is_closed() ? nullptr : find_open();
   if (partition == nullptr) co_return;
   auto check = [records = item.records, rules = rules_for(request, partition->config()),
-                name = partition->name(), wall_ms = reactor_.wall_ms()] {
-    // It may unpack to a hundred times what came; the buffer goes at once.
+                name = partition->name(),
+                wall_ms = reactor_.wall_ms()]() -> base::Result<kafka::RecordVerdict> {
     kafka::Decompressor decompressor;
+    const kafka::DecompressionScope scope(decompressor);
     return kafka::validate_produced(records, rules, wall_ms, name, decompressor);
   };
-  kafka::RecordVerdict verdict = co_await aio::run_blocking(reactor_, std::move(check));
+  auto verdict = co_await run_read(disk_reads(), &DiskReads::validations, reactor_, std::move(check));
+  BASE_ASSERT(verdict.has_value(), "a validation has no deadline, and its queue is never closed");
   // Meanwhile the partition may have gone, or be led by another.
   partition = find_open();
   if (partition == nullptr) co_return;
-  outcome = partition->append_checked(request, std::move(verdict), reactor_.now(), reactor_.wall_ms());
+  outcome = partition->append_checked(request, std::move(*verdict), reactor_.now(), reactor_.wall_ms());
+  produce.limit_record_errors(outcome);
   note_if_retriable(item, outcome);
   follow_up(*partition, request.acks, outcome, produce.waits);
 }

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "kafka/compression.h"
+#include "kafka/decompression_memory.h"
 #include "kafka/record_batch_builder.h"
 
 namespace penstock::share {
@@ -53,6 +53,7 @@ class SourceRecords {
 
   kafka::BatchCursor batches_;
   kafka::Decompressor decompressor_;
+  kafka::DecompressionScope scope_{decompressor_};
   std::optional<kafka::RecordBatchView> batch_;
   std::optional<kafka::RecordCursor> cursor_;
   kafka::Record record_;

@@ -6,6 +6,7 @@
 
 #include "broker/storage/batch_scanner.h"
 #include "kafka/compression.h"
+#include "kafka/decompression_memory.h"
 #include "kafka/record.h"
 
 namespace penstock::storage {
@@ -22,6 +23,7 @@ base::Result<std::optional<TimestampOffset>> first_record(const kafka::RecordBat
     return base::fail(base::Errc::kCorrupt,
                       fmt::format("batch at offset {}: unknown compression type", batch.base_offset()));
   kafka::Decompressor decompressor;
+  const kafka::DecompressionScope scope(decompressor);
   TRY_ASSIGN(const base::ByteSpan records, batch.records(decompressor, kDecompressedBytesMax));
   kafka::RecordCursor cursor(batch, records);
   kafka::Record record;

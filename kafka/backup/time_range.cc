@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
+#include "kafka/decompression_memory.h"
 #include "kafka/record_batch.h"
 
 namespace penstock::backup {
@@ -26,6 +27,7 @@ bool has_records_from(const kafka::RecordBatchView& batch, std::int64_t start_of
 FoundTime first_time_in(base::ByteSpan head, std::int64_t start_offset) {
   kafka::BatchCursor batches(head);
   kafka::Decompressor decompressor;
+  const kafka::DecompressionScope scope(decompressor);
   for (auto next = batches.next(); next && *next && (*next)->is_crc_valid(); next = batches.next()) {
     const kafka::RecordBatchView& batch = **next;
     if (!has_records_from(batch, start_offset)) continue;

@@ -31,22 +31,31 @@ bool is_foreign_control_batch(const kafka::RecordBatchView& batch) {
 base::Result<std::vector<RecordDigest>> digest_records(const kafka::RecordBatchView& batch,
                                                        const std::optional<base::Hash128>& key_seed) {
   std::vector<RecordDigest> digests;
-  if (batch.count() == 0 || is_foreign_control_batch(batch)) return digests;
   kafka::Decompressor decompressor;
+  TRY(visit_record_digests(
+      batch, decompressor, [&](const RecordDigest& digest) { digests.push_back(digest); }, key_seed));
+  return digests;
+}
+
+base::Result<> visit_record_digests(const kafka::RecordBatchView& batch, kafka::Decompressor& decompressor,
+                                    const std::function<void(const RecordDigest&)>& visit,
+                                    const std::optional<base::Hash128>& key_seed) {
+  if (batch.count() == 0 || is_foreign_control_batch(batch)) return {};
   TRY_ASSIGN(const base::ByteSpan records, batch.records(decompressor, kDigestedBytesMax));
   const std::size_t kind = (batch.is_control() ? 2 : 0) + (batch.is_transactional() ? 1 : 0);
   kafka::RecordCursor cursor(batch, records);
   for (kafka::Record record; cursor.next(record);) {
     const std::size_t head = static_cast<std::size_t>(record.timestamp) * 4 + kind;
-    RecordDigest& digest = digests.emplace_back();
+    RecordDigest digest;
     digest.offset = record.offset.value();
     digest.hash = mix_hash(mix_hash(mix_hash(head, record.key), record.value), record.header_bytes);
     if (key_seed && record.key && !batch.is_control()) digest.key = base::keyed_hash(*key_seed, *record.key);
     digest.is_tombstone = !record.value;
     digest.is_abort_marker = batch.is_control() && kafka::control_type(record) == kafka::ControlType::kAbort;
+    visit(digest);
   }
   if (cursor.failed()) return base::fail(base::Errc::kCorrupt, cursor.failure());
-  return digests;
+  return {};
 }
 
 }  // namespace penstock::mirror

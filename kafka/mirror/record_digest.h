@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -32,5 +33,11 @@ bool is_foreign_control_batch(const kafka::RecordBatchView& batch);
 // than 256 MiB.
 base::Result<std::vector<RecordDigest>> digest_records(const kafka::RecordBatchView& batch,
                                                        const std::optional<base::Hash128>& key_seed = {});
+
+// Does the same without collecting the digests, which can be much larger than the records. After an error,
+// some records may have been visited.
+base::Result<> visit_record_digests(const kafka::RecordBatchView& batch, kafka::Decompressor& decompressor,
+                                    const std::function<void(const RecordDigest&)>& visit,
+                                    const std::optional<base::Hash128>& key_seed = {});
 
 }  // namespace penstock::mirror

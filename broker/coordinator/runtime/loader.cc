@@ -15,6 +15,7 @@
 #include "broker/coordinator/runtime/logger.h"
 #include "broker/coordinator/runtime/shard.h"
 #include "kafka/compression.h"
+#include "kafka/decompression_memory.h"
 #include "kafka/record_batch.h"
 
 namespace penstock::coordinator {
@@ -79,6 +80,7 @@ class LogReplay {
     const bool is_ordered = batch.is_control() || batch.is_transactional();
     const bool is_borrowed = batch.compression_id() != 0;
     if (is_ordered || is_borrowed) TRY(flush());
+    const kafka::DecompressionScope scope(decompressor_);
     const auto records = batch.records(decompressor_, kDecompressedBytesMax);
     if (!records) return base::fail(records.error().context(fmt::format("offset {}", batch.base_offset())));
     kafka::RecordCursor cursor(batch, *records);

@@ -8,6 +8,7 @@
 
 #include "base/saturating.h"
 #include "broker/storage/compaction_config.h"
+#include "kafka/decompression_memory.h"
 #include "kafka/record.h"
 
 namespace penstock::storage {
@@ -137,6 +138,7 @@ base::Result<bool> add_keys(const RecordBatchView& batch, CleanedTransactions& t
   if (batch.is_control()) {
     transactions.read_marker(batch);
   } else if (!transactions.read_data(batch)) {
+    const kafka::DecompressionScope scope(decompressor);
     TRY_ASSIGN(const ByteSpan unpacked, unpack(batch, decompressor, decompressed_bytes_max));
     RecordCursor records(batch, unpacked);
     DelayedKeys keys(map);
@@ -234,6 +236,7 @@ base::Result<> BatchFilter::filter(const RecordBatchView& batch, base::Bytes& ou
       is_over || (!batch.is_control() && !newest_.may_have_newest(batch.base_offset(), batch.next_offset()));
   const bool is_kept_empty = is_last_of_producer(batch) || batch.next_offset() == rules_.end;
 
+  const kafka::DecompressionScope scope(decompressor_);
   Selection selection;
   ByteSpan records;
   if (!is_dropped) {

@@ -23,12 +23,14 @@ class MemoryBudget {
   MemoryBudget(const MemoryBudget&) = delete;
   MemoryBudget& operator=(const MemoryBudget&) = delete;
 
-  std::size_t bytes_max() const { return bytes_max_; }
+  std::size_t bytes_max() const { return bytes_max_.load(std::memory_order_relaxed); }
+  // Existing charges stay, also if they exceed the new limit.
+  void set_bytes_max(std::size_t bytes) { bytes_max_.store(bytes, std::memory_order_relaxed); }
   std::size_t used() const { return used_.load(std::memory_order_relaxed); }
   std::size_t used_by(Account account) const { return accounts_[account].load(std::memory_order_relaxed); }
-  bool is_spent() const { return used() >= bytes_max_; }
+  bool is_spent() const { return used() >= bytes_max(); }
   // While this is true, users allocate no more than they need.
-  bool is_short() const { return used() >= bytes_max_ / 2 || waiting() > 0; }
+  bool is_short() const { return used() >= bytes_max() / 2 || waiting() > 0; }
 
   // Returns the number of connections that wait for this memory.
   std::size_t waiting() const { return waiting_.load(std::memory_order_relaxed); }
@@ -39,7 +41,7 @@ class MemoryBudget {
  private:
   friend class MemoryCharge;
 
-  const std::size_t bytes_max_;
+  std::atomic<std::size_t> bytes_max_;
   std::atomic<std::size_t> waiting_ = 0;
   // Apart from what others write.
   alignas(64) std::atomic<std::size_t> used_ = 0;
@@ -59,12 +61,15 @@ class MemoryCharge {
     set(bytes);
   }
   // Takes exactly `bytes`, unless more than `used_max` would then be in use.
-  static std::optional<MemoryCharge> try_take(MemoryBudget& budget, std::size_t bytes, std::size_t used_max) {
+  static std::optional<MemoryCharge> try_take(MemoryBudget& budget, std::size_t bytes, std::size_t used_max,
+                                              MemoryBudget::Account account = MemoryBudget::kNoAccount) {
     std::size_t used = budget.used();
     do {
       if (used + bytes > used_max) return std::nullopt;
     } while (!budget.used_.compare_exchange_weak(used, used + bytes, std::memory_order_relaxed));
-    MemoryCharge charge(&budget);
+    if (account != MemoryBudget::kNoAccount)
+      budget.accounts_[account].fetch_add(bytes, std::memory_order_relaxed);
+    MemoryCharge charge(&budget, 0, account);
     charge.bytes_ = bytes;
     return charge;
   }

@@ -8,8 +8,6 @@ namespace penstock::handlers {
 namespace {
 
 constexpr auto kLogEvery = base::seconds(1);
-// About how many times its bytes a message takes once decoded.
-constexpr std::size_t kDecodedSize = 2;
 
 // At most one line a second on each reactor thread.
 bool may_log(const RequestContext& context) {
@@ -49,11 +47,6 @@ base::MemoryCharge charge_memory(const RequestContext& context, std::size_t byte
 
 bool is_memory_short(const RequestContext& context) {
   return context.services.memory != nullptr && context.services.memory->is_short();
-}
-
-base::MemoryCharge let_go_of_frame(RequestContext& context, std::size_t body_bytes) {
-  context.frame.reset();
-  return charge_memory(context, kDecodedSize * body_bytes);
 }
 
 }  // namespace penstock::handlers

@@ -68,6 +68,7 @@ struct RequestContext {
   std::optional<std::size_t> partition_lane{};
   bool is_timed = false;  // A request_percentage quota counts the work that is done before the first wait.
   std::shared_ptr<void>* implicit_session = nullptr;  // See net::Session.
+  base::MemoryCharge* reserved = nullptr;             // See net::Frame. A LongPoll takes it over.
 };
 
 // The encoded response body, ready to be framed.
@@ -125,9 +126,6 @@ Reply malformed_reply(const RequestContext& context, const base::Error& error);
 // Counts memory that a handler holds against the response memory of its API.
 base::MemoryCharge charge_memory(const RequestContext& context, std::size_t bytes);
 bool is_memory_short(const RequestContext& context);
-// Lets go of the request's bytes. What was decoded from `body_bytes` of them counts as long as the charge
-// lives.
-base::MemoryCharge let_go_of_frame(RequestContext& context, std::size_t body_bytes);
 
 template <typename Response>
 Reply reply_with(const RequestContext& context, const Response& response) {
@@ -145,7 +143,7 @@ aio::Task<Reply> decode_and_handle(RequestContext& context, base::ByteSpan body)
   auto request = kafka::decode<Request>(reader, context.api_version, context.frame);
   if (!request) co_return malformed_reply(context, request.error());
   // A message has strings of its own, and records bring their owner along.
-  const base::MemoryCharge decoded = let_go_of_frame(context, body.size());
+  context.frame.reset();
   Response response = co_await handle(context, std::move(*request));
   co_return reply_with(context, response);
 }

@@ -15,15 +15,21 @@ constexpr std::size_t kReadsPerTurnMax = 8;
 // A connection that has sent this much lets the others run. With TLS, that is one encrypted write.
 constexpr std::size_t kWriteBytesPerTurn = 128 << 10;
 constexpr base::Duration kAuthenticationCheckInterval = base::seconds(1);
-constexpr std::size_t kAwaitedRequestBytesMax = 256 << 10;
+constexpr std::size_t kUrgentRequestBytesMax = 256 << 10;
 
-// Returns whether other requests hold their memory until this one has started. The members of a group wait
-// for each other, and producers wait for replicas.
+// Returns whether other requests may hold their memory until this one has run. The members of a group wait
+// for each other, and clients wait for the requests that brokers send on their behalf.
 bool is_awaited_by_others(base::ByteSpan frame, const RequestSink& sink) {
-  if (frame.size() > kAwaitedRequestBytesMax) return false;
   const auto api = static_cast<kafka::ApiKey>(RequestTally::kind_of(frame));
-  return api == kafka::ApiKey::kJoinGroup || api == kafka::ApiKey::kSyncGroup ||
-         (api == kafka::ApiKey::kFetch && sink.is_of_node(frame));
+  return api == kafka::ApiKey::kJoinGroup || api == kafka::ApiKey::kSyncGroup || sink.is_of_node(frame);
+}
+
+// Returns whether such a request never waits for response memory, because its own API may hold all of it.
+bool is_urgent(base::ByteSpan frame) {
+  const auto api = static_cast<kafka::ApiKey>(RequestTally::kind_of(frame));
+  return frame.size() <= kUrgentRequestBytesMax &&
+         (api == kafka::ApiKey::kJoinGroup || api == kafka::ApiKey::kSyncGroup ||
+          api == kafka::ApiKey::kFetch);
 }
 }  // namespace
 
@@ -256,22 +262,41 @@ bool Connection::try_resume_reading() {
   return true;
 }
 
-bool Connection::has_memory_to_start(base::ByteSpan frame) {
-  if (!limits_.memory || std::exchange(has_waited_to_start_, false)) return true;
-  if (limits_.memory->has_response_memory(RequestTally::kind_of(frame), false)) return true;
-  if (is_stranger() || is_awaited_by_others(frame, sink_)) return true;
+// Returns false if the request has to wait, or has been rejected.
+bool Connection::reserve_response_memory(Frame& frame) {
+  if (!limits_.memory || is_stranger() || (session_.exchange && session_.is_exchange_bare)) return true;
+  const auto bytes = demand_ ? demand_->bytes : sink_.memory_to_reserve(frame.bytes);
+  if (!bytes) {
+    fail(bytes.error());
+    return false;
+  }
+  MemoryGate::Demand demand = std::exchange(demand_, std::nullopt)
+                                  .value_or(MemoryGate::Demand{RequestTally::kind_of(frame.bytes), *bytes});
+  auto reserved = limits_.memory->try_reserve(demand);
+  // This check decodes the header, so it comes last.
+  if (!reserved && is_awaited_by_others(frame.bytes, sink_)) {
+    demand.is_awaited = true;
+    reserved = is_urgent(frame.bytes)
+                   ? base::MemoryCharge(&limits_.memory->responses(), demand.bytes, demand.api)
+                   : limits_.memory->try_reserve(demand);
+  }
+  if (reserved) {
+    frame.reserved = std::move(*reserved);
+    return true;
+  }
+  demand.has_waited = true;
+  demand_ = demand;
   await_memory(base::Limit::kResponseMemory, &Connection::try_resume_starting);
   return false;
 }
 
 bool Connection::try_resume_starting() {
   if (!held_) return true;  // The connection is lingering.
-  if (!limits_.memory->has_response_memory(RequestTally::kind_of(held_->bytes), true)) {
+  if (!limits_.memory->has_response_memory(*demand_)) {
     if (reactor_.now() - memory_awaited_since_ >= RequestMemory::kWaitMax) stop_waiting_for_memory();
     return is_closed_;
   }
   is_memory_awaited_ = false;
-  has_waited_to_start_ = true;
   timed([this] { go_on(); });
   return true;
 }
@@ -333,7 +358,7 @@ void Connection::take_frames() {
       rest();
       break;
     }
-    if (!has_memory_to_start(held_->bytes)) break;
+    if (!reserve_response_memory(*held_)) break;
     --turn_left_;
     Frame frame = std::move(*held_);
     held_.reset();

@@ -129,7 +129,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool may_start(base::ByteSpan frame) const;
   bool has_memory_to_read();
   bool try_resume_reading();
-  bool has_memory_to_start(base::ByteSpan frame);
+  bool reserve_response_memory(Frame& frame);
   bool try_resume_starting();
   void stop_waiting_for_memory();
   void record_arrival();
@@ -191,7 +191,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   bool is_memory_awaited_ = false;
   base::MonoTime memory_awaited_since_{};
-  bool has_waited_to_start_ = false;
+  std::optional<MemoryGate::Demand> demand_;  // This is set once `held_` has had to wait for response memory.
   std::shared_ptr<RequestMemory::Ticket> ticket_;
   std::optional<base::MonoTime> receiving_since_;  // The next request has held memory since then.
 

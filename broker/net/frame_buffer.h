@@ -25,6 +25,9 @@ namespace penstock::net {
 struct Frame {
   base::ByteSpan bytes;               // Without the four bytes of length.
   std::shared_ptr<const void> owner;  // Keeps `bytes` alive.
+  // This is the response memory for the decoded request and its response. It is reserved when the request
+  // starts.
+  base::MemoryCharge reserved{nullptr};
 };
 
 class FrameBuffer {

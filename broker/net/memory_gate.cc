@@ -16,10 +16,24 @@ base::Histogram waits("penstock_request_memory_wait_seconds",
 
 MemoryGate::~MemoryGate() { responses().add_waiting(-response_waiters_); }
 
-bool MemoryGate::has_response_memory(base::MemoryBudget::Account api, bool has_waited) const {
+bool MemoryGate::fits_api_share(const Demand& demand) const {
   const base::MemoryBudget& budget = memory_->responses;
-  if (!budget.is_spent() && (has_waited || response_waiters_ == 0)) return true;
-  return budget.used_by(api) < budget.bytes_max() / kApiShareDivisor;
+  return budget.used_by(demand.api) + (demand.is_awaited ? 0 : demand.bytes) <
+         budget.bytes_max() / kApiShareDivisor;
+}
+
+bool MemoryGate::has_response_memory(const Demand& demand) const {
+  return (is_its_turn(demand) && !memory_->responses.is_spent()) || fits_api_share(demand);
+}
+
+std::optional<base::MemoryCharge> MemoryGate::try_reserve(const Demand& demand) {
+  if (!has_response_memory(demand)) return std::nullopt;
+  base::MemoryBudget& budget = responses();
+  if (demand.bytes < base::MemoryCharge::kStepBytes || fits_api_share(demand))
+    return base::MemoryCharge(&budget, demand.bytes, demand.api);
+  // This fails if a request on another reactor has just taken the rest.
+  return base::MemoryCharge::try_take(budget, demand.bytes, budget.bytes_max() - 1 + demand.bytes,
+                                      demand.api);
 }
 
 void MemoryGate::wait(base::Limit limit, TryResume try_resume) {

@@ -1,8 +1,9 @@
 // Pauses and resumes the connections of one reactor that wait for memory.
 //
 // A connection waits for request memory before it reads a request (request_memory.h), and for response memory
-// before it starts one. The size of a response is not known in advance, so response memory is charged
-// afterwards, to the account of the request's API. At its limit, only the APIs that hold much of it wait.
+// before it starts one. A request reserves an estimate of what its handler needs, and its encoded response is
+// charged afterwards, both to the account of its API. A request may start while any response memory is left,
+// so one request can exceed the limit. At the limit, only the APIs that hold or need much of it wait.
 //
 // The gate polls while any connection waits, so the threads that release memory need not know of it.
 //
@@ -15,6 +16,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "base/aio/reactor.h"
@@ -48,8 +50,17 @@ class MemoryGate : public std::enable_shared_from_this<MemoryGate> {
   RequestMemory& requests() { return memory_->requests; }
   base::MemoryBudget& responses() { return memory_->responses; }
 
-  // Returns whether a request of this API may start. One that has not waited does not pass those that have.
-  bool has_response_memory(base::MemoryBudget::Account api, bool has_waited) const;
+  // What a request needs of the response memory in order to start.
+  struct Demand {
+    base::MemoryBudget::Account api = 0;
+    std::size_t bytes = 0;
+    bool has_waited = false;  // A request that has not waited does not pass those that have.
+    // Requests of other APIs may keep their memory until this one has run, so it may exceed its API's share.
+    bool is_awaited = false;
+  };
+  bool has_response_memory(const Demand& demand) const;
+  // Returns nothing if the request has to wait.
+  std::optional<base::MemoryCharge> try_reserve(const Demand& demand);
   // `limit` is kRequestMemory or kResponseMemory.
   void wait(base::Limit limit, TryResume try_resume);
 
@@ -60,6 +71,8 @@ class MemoryGate : public std::enable_shared_from_this<MemoryGate> {
     TryResume try_resume;
   };
 
+  bool is_its_turn(const Demand& demand) const { return demand.has_waited || response_waiters_ == 0; }
+  bool fits_api_share(const Demand& demand) const;
   void count_waiter(base::Limit limit, std::ptrdiff_t change);
   void poll_later();
   void poll();

@@ -13,8 +13,10 @@ constexpr std::size_t kOverdueDivisor = 8;
 constexpr base::Duration kReviewInterval = base::milliseconds(200);
 }  // namespace
 
-RequestMemory::RequestMemory(std::size_t bytes_max)
-    : budget_(bytes_max - bytes_max / kReserveDivisor), reserve_(bytes_max / kReserveDivisor) {}
+void RequestMemory::set_bytes_max(std::size_t bytes) {
+  budget_.set_bytes_max(bytes - bytes / kReserveDivisor);
+  reserve_.set_bytes_max(bytes / kReserveDivisor);
+}
 
 std::optional<base::MemoryCharge> RequestMemory::try_admit(const Claim& claim) {
   if (waiting() == 0) {

@@ -48,7 +48,10 @@ class RequestMemory {
     std::optional<base::MemoryCharge> granted;
   };
 
-  explicit RequestMemory(std::size_t bytes_max);
+  explicit RequestMemory(std::size_t bytes_max) { set_bytes_max(bytes_max); }
+
+  // Admitted requests keep their memory.
+  void set_bytes_max(std::size_t bytes);
 
   // Returns the memory outside the reserve. Buffers may use it without admission while it is not short.
   base::MemoryBudget& budget() { return budget_; }
@@ -71,8 +74,8 @@ class RequestMemory {
   std::size_t review(Queue& queue, base::MonoTime now);
   bool select_next(base::MonoTime now);
 
-  base::MemoryBudget budget_;
-  base::MemoryBudget reserve_;
+  base::MemoryBudget budget_{0};
+  base::MemoryBudget reserve_{0};
 
   std::mutex mutex_;
   Queue next_;  // This has at most one request. No other is admitted to budget_ before it.

@@ -56,6 +56,8 @@ class RequestSink {
   virtual bool is_pipelined(base::ByteSpan frame) const = 0;
   // Whether another node of the cluster sends it, by what it says of itself.
   virtual bool is_of_node(base::ByteSpan /*frame*/) const { return false; }
+  // Returns the memory that handle() may need for the request. An error ends the connection.
+  virtual base::Result<std::size_t> memory_to_reserve(base::ByteSpan /*frame*/) const { return 0; }
 
   // `session` and `reactor` live as long as the task. The response waits its turn on the connection.
   virtual aio::Task<Response> handle(Session& session, aio::Reactor& reactor, aio::CancelToken disconnected,

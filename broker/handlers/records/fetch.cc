@@ -8,11 +8,11 @@
 #include <algorithm>
 
 #include "base/aio/cross_reactor.h"
-#include "base/memory_budget.h"
 #include "base/metrics.h"
 #include "broker/handlers/access.h"
 #include "broker/handlers/records/fetch_session.h"
 #include "broker/handlers/records/implicit_session.h"
+#include "broker/handlers/records/long_poll.h"
 #include "broker/handlers/records/partition_lookup.h"
 #include "broker/handlers/records/refresh_prompts.h"
 #include "broker/handlers/records/replica_waits.h"
@@ -42,13 +42,11 @@ base::CounterArray fetch_errors("penstock_fetch_errors_total", "Partition-level 
 
 // Nobody waits longer, whatever the request says.
 constexpr std::int32_t kWaitMsMax = 300'000;
-// Nor longer than this with many partitions, while memory is short.
-constexpr std::int32_t kShortWaitMs = 100;
-constexpr std::size_t kFullWaitCostBytesMax = 256 << 10;
 // From here on consumers may read from a follower, and say where they are.
 constexpr std::int16_t kFirstVersionWithRack = 11;
-// About what a partition takes while its fetch waits.
+// This is about what a partition takes while its fetch waits. An idle one is only a row of the request.
 constexpr std::size_t kFetchedPartitionCostBytes = 1200;
+constexpr std::size_t kIdlePartitionCostBytes = 128;
 constexpr std::int16_t kFirstFetchVersionById = 13;
 
 // Shortens a wait so that those of idle followers end together. Waking a reactor costs more than such a round
@@ -223,13 +221,13 @@ class Fetch {
                                          std::move(current));
     }
     session_.is_follower = context_.is_of_follower;  // Saying so is not enough to push out others' sessions.
-    const std::size_t cost = session_.partition_count * kFetchedPartitionCostBytes;
-    const base::MemoryCharge charge = charge_memory(context_, cost);
     if (quota_bytes() == 0 && session_.kind != FetchKind::kRefused) {
       // As in Kafka: no news, and no new session.
       co_return FetchAnswer{.session_id = session_.kind == FetchKind::kIncremental ? session_.session_id : 0};
     }
-    if (session_.kind != FetchKind::kRefused) co_await read(wait_ms(cost), std::move(disconnected));
+    LongPoll poll(context_, here_, std::move(disconnected), held_bytes(),
+                  session_.partition_count * (kFetchedPartitionCostBytes + kIdlePartitionCostBytes));
+    if (session_.kind != FetchKind::kRefused) co_await read(poll);
     FetchAnswer answer = co_await sessions.finish(here_, session_, results_);
     if (answer.error == ErrorCode::kNone && session_.kind == FetchKind::kIncremental)
       cache().set_idle(session_, idle_targets(), *context_.services.replicas, here_);
@@ -284,16 +282,15 @@ class Fetch {
 
   std::int64_t quota_bytes() const { return context_.is_of_follower ? INT32_MAX : context_.fetch_bytes_max; }
 
-  // While memory is short, who takes much of it is answered soon; not at once, or it would ask without end.
-  // Followers are few, and producers wait for them.
-  std::int32_t wait_ms(std::size_t cost) const {
-    if (prompts_refresh_) return 0;
-    if (!is_memory_short_ || terms_.is_follower() || cost <= kFullWaitCostBytesMax) return terms_.max_wait_ms;
-    return std::min(terms_.max_wait_ms, kShortWaitMs);
+  // The idle partitions of a fetch session count against its slots instead.
+  std::size_t held_bytes() const {
+    return session_.targets.size() * kFetchedPartitionCostBytes +
+           (implicit_ != nullptr ? session_.partition_count * kIdlePartitionCostBytes : 0);
   }
 
   // Reads what may be read into results_, one per target.
-  aio::Task<> read(std::int32_t wait_ms, aio::CancelToken disconnected) {
+  aio::Task<> read(LongPoll& poll) {
+    const std::int32_t wait_ms = prompts_refresh_ ? 0 : terms_.max_wait_ms;
     replication::FetchPlan plan;
     plan.items = prepare_new_targets();
     plan.bytes_max = std::min(terms_.bytes_max, quota_bytes());
@@ -303,12 +300,13 @@ class Fetch {
         base::milliseconds(terms_.is_follower() ? aligned_wait_ms(wait_ms, here_.wall_ms()) : wait_ms);
     if (session_.idle) {
       plan.idle = session_.idle;
-      plan.take_woken = [this] {
+      plan.take_woken = [this, &poll] {
         if (implicit_ != nullptr) {
           implicit_->add_woken(request_, session_);
         } else {
           cache().add_woken(session_);
         }
+        poll.hold(held_bytes());
         return prepare_new_targets();
       };
     } else if (plan.items.empty()) {
@@ -319,8 +317,8 @@ class Fetch {
       co_await ReplicaWaits::wait(context_.services.replica_waits, here_, *image_, plan.items);
       if (session_.idle) co_await session_.idle->await_watches();
     }
-    std::vector<FetchOutcome> outcomes = co_await replication::fetch(
-        *context_.services.replicas, here_, std::move(plan), std::move(disconnected));
+    std::vector<FetchOutcome> outcomes =
+        co_await replication::fetch(*context_.services.replicas, here_, std::move(plan), poll.ended());
     for (std::size_t n = 0; n < positions_.size(); ++n) fill(positions_[n], outcomes[n]);
   }
 

@@ -48,8 +48,6 @@ base::CounterArray produce_errors("penstock_produce_errors_total",
 constexpr std::int16_t kFirstProduceWithTopicIds = 13;
 // The one client that may write to internal topics, as in Kafka.
 constexpr std::string_view kAdminClient = "__admin_client";
-// About what a partition takes while its records are replicated.
-constexpr std::size_t kProducedPartitionCostBytes = 800;
 
 bool has_transactional_records(const ProduceRequest& request) {
   return std::ranges::any_of(request.topic_data, [](const auto& topic) {
@@ -100,7 +98,6 @@ class Produce {
       response_ = {};
       refuse_all(ErrorCode::kInvalidProducerIdMapping);
     } else {
-      const base::MemoryCharge charge = charge_memory(context_, rows_.size() * kProducedPartitionCostBytes);
       if (!refused_.empty()) context_.services.replicas->note_refused(context_.reactor, refused_);
       context_.partition_lane = replication::common_owner(*context_.services.replicas, batch_.items);
       co_await ReplicaWaits::wait(context_.services.replica_waits, context_.reactor, *image_, batch_.items,

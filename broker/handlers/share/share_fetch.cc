@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "base/aio/sleep.h"
+#include "broker/handlers/records/long_poll.h"
 #include "broker/handlers/records/replica_waits.h"
 #include "broker/handlers/records/topic_tally.h"
 #include "broker/handlers/services.h"
@@ -61,8 +62,10 @@ class ShareFetch {
         std::ranges::any_of(named, [](const auto& entry) { return !entry.second.empty(); });
     const share::SessionView session = begin_session(named, has_acknowledgements);
     // The delay keeps a client from retrying in a tight loop.
-    if (session.error == ErrorCode::kShareSessionLimitReached)
-      std::ignore = co_await aio::sleep_until(context_.reactor, deadline_, context_.disconnected);
+    if (session.error == ErrorCode::kShareSessionLimitReached) {
+      const LongPoll poll = long_poll(0);
+      std::ignore = co_await aio::sleep_until(context_.reactor, deadline_, poll.ended());
+    }
     if (session.error != ErrorCode::kNone) co_return call_.refuse<ShareFetchResponse>({session.error});
     call_.consumer().member.session = session.id;
 
@@ -120,9 +123,16 @@ class ShareFetch {
             .deadline = deadline_};
   }
 
+  // The decoded request stays in memory during the wait, so its reservation is included.
+  LongPoll long_poll(std::size_t partitions) const {
+    const std::size_t bytes = partitions * kSharePartitionCostBytes +
+                              (context_.reserved != nullptr ? context_.reserved->bytes() : 0);
+    return {context_, context_.reactor, context_.disconnected, bytes, bytes};
+  }
+
   aio::Task<> fetch(const share::SessionView& session) {
     const std::vector<replication::PartitionKey>& partitions = *session.partitions;
-    const base::MemoryCharge charge = charge_memory(context_, partitions.size() * kSharePartitionCostBytes);
+    const LongPoll poll = long_poll(partitions.size());
     share::FetchPlan plan = plan_without_partitions();
     for (std::size_t i = 0; i < partitions.size(); ++i) {
       const replication::PartitionKey& key = partitions[(session.turn + i) % partitions.size()];
@@ -139,7 +149,16 @@ class ShareFetch {
     co_await ReplicaWaits::wait(context_.services.replica_waits, context_.reactor, call_.image(), plan.keys);
     const std::vector<replication::PartitionKey> keys = plan.keys;
     std::vector<share::FetchResult> fetched =
-        co_await shares_.fetch(context_.reactor, call_.consumer(), std::move(plan), context_.disconnected);
+        co_await shares_.fetch(context_.reactor, call_.consumer(), std::move(plan), poll.ended());
+    // A fetch that has given way still returns the records that are available, like one that has timed out.
+    if (poll.ended().is_cancelled() && !context_.disconnected.is_cancelled() &&
+        std::ranges::all_of(fetched, &share::FetchResult::is_empty)) {
+      share::FetchPlan at_once = plan_without_partitions();
+      at_once.keys = keys;
+      at_once.deadline = context_.reactor.now();
+      fetched = co_await shares_.fetch(context_.reactor, call_.consumer(), std::move(at_once),
+                                       context_.disconnected);
+    }
     for (std::size_t i = 0; i < keys.size(); ++i) {
       if (context_.tally != nullptr)
         context_.tally->of(keys[i].topic_id)

@@ -30,6 +30,9 @@ class Doorkeeper final : public net::RequestSink {
   bool is_revoked(const net::Session& session) const override;
   bool is_pipelined(base::ByteSpan frame) const override { return router_.is_pipelined(frame); }
   bool is_of_node(base::ByteSpan frame) const override { return router_.is_of_node(frame); }
+  base::Result<std::size_t> memory_to_reserve(base::ByteSpan frame) const override {
+    return router_.memory_to_reserve(frame);
+  }
   aio::Task<net::Response> handle(net::Session& session, aio::Reactor& reactor, aio::CancelToken disconnected,
                                   net::Frame frame) override;
 

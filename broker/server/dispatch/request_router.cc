@@ -173,6 +173,12 @@ bool RequestRouter::is_of_node(base::ByteSpan frame) const {
   return header && is_node_client_id(header->client_id, services_.listener_kind);
 }
 
+base::Result<std::size_t> RequestRouter::memory_to_reserve(base::ByteSpan frame) const {
+  auto bytes = costs_.estimate(frame, services_.memory != nullptr ? services_.memory->bytes_max() : 0);
+  if (!bytes) requests_refused.add();
+  return bytes;
+}
+
 std::string_view RequestRouter::why_refused(const net::Session& session, kafka::ApiKey key,
                                             const std::optional<std::string>& client_id) {
   if (key == kafka::ApiKey::kWriteTxnMarkers && client_id &&
@@ -234,7 +240,8 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
                                    .software = session.software,
                                    .refresh_prompted_at = &session.refresh_prompted_at,
                                    .is_timed = session.busy.has_value(),
-                                   .implicit_session = &session.implicit_session};
+                                   .implicit_session = &session.implicit_session,
+                                   .reserved = &frame.reserved};
   if (handler->is_on(handlers::ListenerKind::kController) &&
       frame.bytes.size() > kControllerRequestBytesMax) {
     requests_refused.add();
@@ -255,6 +262,7 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
   if (handler->key == kafka::ApiKey::kShareFetch) session.is_pinned = true;
   const auto trace = observe(context, session);
   handlers::Reply reply = co_await call_handler(*handler, context, reader.rest());
+  costs_.note_response(handler->key, reply.bytes.size());
   if (trace) services_.request_log->end(context, header->correlation_id, frame.bytes.size(), reply);
   if (handler->key == kafka::ApiKey::kApiVersions) {
     session.software = context.software;

@@ -14,6 +14,7 @@
 #include "broker/handlers/services.h"
 #include "broker/net/request_sink.h"
 #include "broker/security/client_quotas.h"
+#include "broker/server/dispatch/request_costs.h"
 #include "broker/server/dispatch/turn_queue.h"
 #include "broker/server/transactions/marker_senders.h"
 
@@ -44,6 +45,7 @@ class RequestRouter final : public net::RequestSink {
 
   bool is_pipelined(base::ByteSpan frame) const override;
   bool is_of_node(base::ByteSpan frame) const override;
+  base::Result<std::size_t> memory_to_reserve(base::ByteSpan frame) const override;
   aio::Task<net::Response> handle(net::Session& session, aio::Reactor& reactor, aio::CancelToken disconnected,
                                   net::Frame frame) override;
 
@@ -56,6 +58,7 @@ class RequestRouter final : public net::RequestSink {
   handlers::Services& services_;
   security::ClientQuotas* const quotas_;
   const std::atomic<bool>* const is_isolated_;
+  RequestCosts costs_;
   TurnQueue long_requests_;
   MarkerSenders marker_senders_;
 };

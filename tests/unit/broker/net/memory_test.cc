@@ -30,6 +30,7 @@ class Responder final : public RequestSink {
  public:
   bool is_pipelined(base::ByteSpan) const override { return false; }
   bool is_of_node(base::ByteSpan frame) const override { return frame[3] == 1; }
+  base::Result<std::size_t> memory_to_reserve(base::ByteSpan) const override { return reserved_bytes; }
   aio::Task<Response> handle(Session&, aio::Reactor&, aio::CancelToken, Frame frame) override {
     static const base::Bytes content(10 * kMiB);
     if (is_disk_hung) co_await hung.emplace_back().wait();
@@ -38,6 +39,7 @@ class Responder final : public RequestSink {
         base::ByteSpan(content).first(base::load_be<std::uint32_t>(frame.bytes.data() + 4));
     co_return response;
   }
+  base::Result<std::size_t> reserved_bytes = 0;
   bool is_disk_hung = false;
   std::deque<aio::Completion<bool>> hung;
 };
@@ -294,6 +296,47 @@ TEST_F(MemoryTest, ResponsesThatAreNeverReadAreBoundedAndTheirClientsAreKnown) {
   EXPECT_LE(response_peak_, kBudget + 10 * kMiB);
   EXPECT_EQ(count_in_the_way(), 7U);
   EXPECT_EQ(memory_->waiting(), 13U);
+}
+
+TEST_F(MemoryTest, RequestsReserveTheirExpansionAndOnlyOneExceedsTheLimit) {
+  sink_.reserved_bytes = 40 * kMiB;
+  sink_.is_disk_hung = true;
+  const Clients& wide = start(5, {.api = ApiKey::kMetadata});
+  const Clients& other_api = start(5, {.api = ApiKey::kListOffsets});
+  run(seconds(1));
+  EXPECT_EQ(sink_.hung.size(), 2U);
+  sink_.is_disk_hung = false;
+  for (const auto& request : std::exchange(sink_.hung, {})) request.set(true);
+  run(seconds(1));
+  EXPECT_GT(std::min(wide.completed_min(), other_api.completed_min()), 0U);
+  EXPECT_LE(response_peak_, 80 * kMiB);
+}
+
+TEST_F(MemoryTest, AWideReplicaFetchPassesTheProduceRequestsThatWaitForIt) {
+  const base::MemoryCharge produced(&memory_->responses, kBudget, std::to_underlying(ApiKey::kProduce));
+  sink_.reserved_bytes = 100 * kMiB;
+  const Clients& consumer = start(1, {.api = ApiKey::kFetch, .request_bytes = 3 * kMiB});
+  const Clients& follower = start(1, {.api = ApiKey::kFetch, .request_bytes = 3 * kMiB, .is_node = true});
+  run(seconds(1));
+  EXPECT_GT(follower.completed, 0U);
+  EXPECT_EQ(consumer.completed, 0U);
+}
+
+TEST_F(MemoryTest, AVerificationPassesTheProduceRequestsThatWaitForIt) {
+  const base::MemoryCharge produced(&memory_->responses, kBudget, std::to_underlying(ApiKey::kProduce));
+  sink_.reserved_bytes = 8 * kMiB;
+  const Clients& broker = start(1, {.api = ApiKey::kAddPartitionsToTxn, .is_node = true});
+  run(kTick);
+  EXPECT_EQ(broker.completed, 1U);
+}
+
+TEST_F(MemoryTest, ARequestThatIsTooLargeIsRefusedWithoutWaiting) {
+  const base::MemoryCharge held(&memory_->responses, kBudget, std::to_underlying(ApiKey::kFetch));
+  sink_.reserved_bytes = base::fail(base::Errc::kLimitExceeded, "too many entries");
+  const Clients& consumer = start(1, {.api = ApiKey::kFetch});
+  run(kTick);
+  EXPECT_EQ(consumer.retries, 1U);
+  EXPECT_EQ(consumer.completed, 0U);
 }
 
 TEST_F(MemoryTest, MembersThatWaitForARebalanceDoNotKeepTheOthersFromJoining) {

@@ -1,5 +1,6 @@
 // Produce, Fetch and the offset APIs through their handlers, in every version, against real partitions.
 #include "tests/unit/broker/handlers/data_path.h"
+#include "broker/handlers/records/long_poll.h"
 
 #include <gtest/gtest.h>
 #include "kafka/messages/delete_records_request.h"
@@ -134,18 +135,29 @@ TEST_F(DataPathTest, WhoWaitsForFollowersKeepsNoReceiveBuffer) {
   EXPECT_FALSE(keeps_buffer_while_it_waits(deletion, 2));
 }
 
-TEST_F(DataPathTest, NobodyWithManyPartitionsAsksWithoutEndWhileMemoryIsShort) {
+TEST_F(DataPathTest, AWideFetchEndsItsWaitOnlyIfOthersWaitForMemory) {
   base::MemoryBudget memory(64 << 20);
   services_.memory = &memory;
   const base::MemoryCharge others(&memory, memory.bytes_max() / 2);
+  FetchRequest narrow = fetch_of(12, 0);
+  narrow.max_wait_ms = 500;
+  FetchRequest wide = narrow;
+  for (int i = 0; i < 300; ++i) wide.topics[0].partitions.push_back({.partition = 1000 + i});
+  EXPECT_EQ(time_of(wide, 12), base::milliseconds(500));
+  memory.add_waiting(1);
+  EXPECT_EQ(time_of(wide, 12), LongPoll::kCheckInterval)
+      << "it does not end at once, or its client would spin";
+  EXPECT_EQ(time_of(narrow, 12), base::milliseconds(500));
+  EXPECT_EQ(memory.used(), others.bytes());
+  services_.memory = nullptr;
+}
+
+TEST_F(DataPathTest, TheWaitOfAFollowerEndsAtAMultipleOf500Ms) {
+  scheduler_.run_for(base::milliseconds(100));
   FetchRequest request = fetch_of(12, 0);
   request.max_wait_ms = 500;
-  for (int i = 0; i < 300; ++i) request.topics[0].partitions.push_back({.partition = 1000 + i});
-  EXPECT_EQ(time_of(request, 12), base::milliseconds(100));
   request.replica_id = 2;
-  EXPECT_EQ(time_of(request, 12), base::milliseconds(400))
-      << "a follower's wait ends at a multiple of 500 ms";
-  services_.memory = nullptr;
+  EXPECT_EQ(time_of(request, 12), base::milliseconds(400));
 }
 
 TEST_F(DataPathTest, ProducerIdsComeFromBlocksAndNeverTwice) {

@@ -8,6 +8,7 @@
 // therefore be exceeded by many sockets, or by those that stalled while few others were busy.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -20,7 +21,7 @@ namespace penstock::net {
 // Threads: any. Lifetime: The clock outlives the last transfer of every socket.
 struct SocketBufferBudget {
   const base::Clock& clock;
-  const std::size_t bytes;
+  std::atomic<std::size_t> bytes;
   RecentCount receivers{};
   RecentCount senders{};
 };

@@ -7,6 +7,7 @@
 // Lifetime: the budget outlives its claims.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <list>
 #include <mutex>
@@ -40,12 +41,14 @@ class Budget {
   explicit Budget(std::int64_t bytes = kDefaultBytes) : bytes_(bytes) {}
 
   std::int64_t bytes() const { return bytes_; }
+  // Each claim adapts at its next update.
+  void set_bytes(std::int64_t bytes) { bytes_ = bytes; }
   std::int64_t claimed_bytes() const;
 
  private:
   std::int64_t share_bytes() const;
 
-  const std::int64_t bytes_;
+  std::atomic<std::int64_t> bytes_;
   mutable std::mutex mutex_;  // This guards the members below.
   std::list<Entry> entries_;
   std::int64_t claimed_bytes_ = 0;

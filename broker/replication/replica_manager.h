@@ -104,6 +104,8 @@ class ReplicaManager {
   const storage::LogDirectory& logs() const { return logs_; }
   // The budget has no limit until one is set. Any thread may use it.
   storage::ProducerBudget& producer_budget() { return *producer_budget_; }
+  storage::TailCacheBudget& tail_cache_budget() { return *tail_cache_budget_; }
+  storage::SegmentCache& segment_cache() { return *segment_cache_; }
   std::size_t reactor_count() const { return shards_.size(); }
   std::size_t owner(const PartitionKey& key) const { return stable_hash(key) % shards_.size(); }
   // Touched only on its reactor.

@@ -6,8 +6,6 @@
 #include "base/log.h"
 #include "base/log_control.h"
 #include "base/open_files.h"
-#include "broker/server/config/cache_sizes.h"
-#include "broker/server/config/process_limits.h"
 #include "broker/server/env/blocking_call.h"
 #include "broker/server/env/logger.h"
 #include "broker/server/env/thread_environment.h"
@@ -15,6 +13,7 @@
 #include "broker/server/node.h"
 #include "broker/server/preflight.h"
 #include "broker/storage/directory_layout.h"
+#include "kafka/decompression_memory.h"
 
 namespace penstock::server {
 
@@ -68,12 +67,26 @@ Broker::~Broker() {
 }
 
 base::Result<std::unique_ptr<Broker>> Broker::create(base::Properties properties, PeerRedirects redirects) {
-  auto node = std::make_unique<Node>();
-  fit_caches_to_memory(available_memory(), properties);
-  node->context.properties = std::move(properties);
-  node->context.redirects = std::move(redirects);
-  TRY(node->context.load());
-  return std::unique_ptr<Broker>(new Broker(std::move(node)));
+  std::unique_ptr<Broker> broker(new Broker(std::make_unique<Node>()));
+  NodeContext& context = broker->node_->context;
+  context.memory.set_at_start(broker->memory_bytes_, properties);
+  context.properties = std::move(properties);
+  context.redirects = std::move(redirects);
+  TRY(context.load());
+  return broker;
+}
+
+// The subsystems size the other budgets.
+void Broker::size_process_budgets() {
+  environment_->limit_socket_buffers(memory_bytes_ / 8);
+  kafka::DecompressionMemory::of_process().set_bytes_max(memory_bytes_ / 16);
+}
+
+void Broker::follow_memory_limit() {
+  const std::size_t bytes = memory_limit_.read();
+  if (std::exchange(memory_bytes_, bytes) == bytes) return;
+  size_process_budgets();
+  environment_->control().post([&node = *node_, bytes] { node.set_memory_limit(bytes); });
 }
 
 base::Result<> Broker::start(const std::function<bool()>& is_stop_wanted) {
@@ -85,8 +98,7 @@ base::Result<> Broker::start(const std::function<bool()>& is_stop_wanted) {
   const std::size_t lanes = wanted > 0 ? wanted : default_reactor_count();
   environment_ = std::make_unique<ThreadEnvironment>(lanes, node.context.server.blocking_thread_count());
   node.context.environment = environment_.get();
-  node.requests.set_default_memory(available_memory() / 4);
-  environment_->limit_socket_buffers(available_memory() / 8);
+  size_process_budgets();
   base::raise_open_files_max();
   base::keep_spare_files(kSpareFiles);
   TRY(open_directory(node, is_stop_wanted));
@@ -94,6 +106,7 @@ base::Result<> Broker::start(const std::function<bool()>& is_stop_wanted) {
   auto starting = begin_call(environment_->control(), [&node] { return node.start(); });
   bool is_given_up = false;
   while (starting.wait_for(kBrokerLookEvery) != std::future_status::ready) {
+    follow_memory_limit();
     // A node whose disk has failed waits for a leader, or a registration, that never comes.
     if (is_given_up || (!node.context.has_failed() && !is_stop_wanted())) continue;
     is_given_up = true;

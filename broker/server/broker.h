@@ -10,6 +10,7 @@
 
 #include "base/config.h"
 #include "base/error.h"
+#include "broker/server/config/process_limits.h"
 #include "broker/server/container/initial_topics.h"
 #include "broker/server/env/peer_redirects.h"
 
@@ -37,12 +38,19 @@ class Broker {
   // Logs, at any log level, the lines of Kafka that Testcontainers and start scripts wait for. Call it after
   // start() has succeeded.
   void log_kafka_ready_lines(bool has_zookeeper_config) const;
+  // Resizes the broker's budgets if the memory limit has changed. Call it regularly between start() and
+  // stop().
+  void follow_memory_limit();
   // Whether the broker must end: a disk error in the metadata log or in the data directory.
   bool has_failed() const;
   base::Result<> stop();
 
  private:
   explicit Broker(std::unique_ptr<Node> node);
+  void size_process_budgets();
+
+  MemoryLimitReader memory_limit_;
+  std::size_t memory_bytes_ = memory_limit_.read();
   std::unique_ptr<ThreadEnvironment> environment_;
   std::unique_ptr<Node> node_;
 };

@@ -68,10 +68,11 @@ int take_signal(const sigset_t& signals, time_t seconds) {
 }
 
 // Returns the signal, or 0 when the broker has failed. `claim` may be null.
-int wait_for_end(const sigset_t& signals, const penstock::server::Broker& broker, SoleBrokerClaim* claim) {
+int wait_for_end(const sigset_t& signals, penstock::server::Broker& broker, SoleBrokerClaim* claim) {
   for (;;) {
     if (const int signal = take_signal(signals, 1); signal != 0) return signal;
     if (broker.has_failed()) return 0;
+    broker.follow_memory_limit();
     if (const auto renewed = claim == nullptr ? Result<>() : claim->renew(); !renewed) {
       log.error("{}", renewed.error().what());
       return 0;

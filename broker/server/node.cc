@@ -13,9 +13,20 @@ base::Result<> Node::lock_directory() {
 base::Result<> Node::open() {
   context.incarnation_id = base::Uuid::random(context.environment->random());
   for (Subsystem* subsystem : context.subsystems) {
-    if (subsystem->is_used()) TRY(subsystem->open());
+    if (!subsystem->is_used()) continue;
+    TRY(subsystem->open());
+    subsystem->fit_to_memory();
   }
   return {};
+}
+
+void Node::set_memory_limit(std::size_t bytes) {
+  log.info("The memory limit changed from {} to {} bytes; resizing buffers and caches",
+           context.memory.bytes(), bytes);
+  context.memory.set(bytes);
+  for (Subsystem* subsystem : context.subsystems) {
+    if (subsystem->is_used()) subsystem->fit_to_memory();
+  }
 }
 
 aio::Task<base::Result<>> Node::start() {

@@ -12,6 +12,7 @@
 #include "broker/server/subsystems/backups.h"
 #include "broker/server/subsystems/groups.h"
 #include "broker/server/subsystems/health.h"
+#include "broker/server/subsystems/maintenance.h"
 #include "broker/server/subsystems/mirrors.h"
 #include "broker/server/subsystems/quorum.h"
 #include "broker/server/subsystems/shares.h"
@@ -31,7 +32,7 @@ struct Node {
   GroupSubsystem groups{context};
   TransactionSubsystem transactions{context, replication};
   ShareSubsystem shares{context, replication};
-  MembershipSubsystem membership{context, {security, storage, replication, maintenance, transactions}};
+  MembershipSubsystem membership{context, {security, storage, replication, transactions}};
   ObjectStorageSubsystem objects{context};
   TransferSubsystem transfers{context};
   TieringSubsystem tiering{context, replication, membership, objects, transfers};
@@ -47,6 +48,8 @@ struct Node {
   // ERRORS: kUnavailable while another process holds the lock.
   base::Result<> lock_directory();
   base::Result<> open();
+  // Resizes all budgets for another memory limit. Call it after open(), on the control reactor.
+  void set_memory_limit(std::size_t bytes);
   aio::Task<base::Result<>> start();
   void give_up_start();
   aio::Task<base::Result<>> stop();

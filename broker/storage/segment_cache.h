@@ -5,6 +5,7 @@
 // Threads:  any; nothing is waited for under its mutex.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <list>
@@ -30,6 +31,8 @@ class SegmentCache {
   explicit SegmentCache(std::size_t segments_max, std::size_t index_bytes_max = SIZE_MAX)
       : segments_max_(segments_max), index_bytes_max_(index_bytes_max) {}
 
+  // The next put() enforces a lowered limit.
+  void set_index_bytes_max(std::size_t bytes) { index_bytes_max_ = bytes; }
   // Null when it is not here.
   OpenSegmentPtr find(const Segment* segment);
   // The newest stays, however large it is.
@@ -44,7 +47,7 @@ class SegmentCache {
   void take_out(const Segment* segment, Order& into);
 
   const std::size_t segments_max_;
-  const std::size_t index_bytes_max_;
+  std::atomic<std::size_t> index_bytes_max_;
   mutable std::mutex mutex_;
   Order order_;  // Newest first.
   std::size_t index_bytes_ = 0;

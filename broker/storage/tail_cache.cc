@@ -11,7 +11,7 @@ constexpr std::size_t kChunkBytesMax = 128 << 10;  // and a hot one should be re
 }  // namespace
 
 bool TailCacheBudget::take(std::int64_t bytes, bool has_reader) {
-  const std::int64_t limit = has_reader ? bytes_max_ : bytes_max_ / 4;
+  const std::int64_t limit = bytes_max_.load(std::memory_order_relaxed) / (has_reader ? 1 : 4);
   if (used_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= limit) return true;
   give(bytes);
   return false;

@@ -20,13 +20,15 @@ namespace penstock::storage {
 class TailCacheBudget {
  public:
   explicit TailCacheBudget(std::int64_t bytes_max) : bytes_max_(bytes_max) {}
+  // Above a lowered limit, each cache shrinks when it next needs a chunk.
+  void set_bytes_max(std::int64_t bytes) { bytes_max_ = bytes; }
   // Logs whose tail has never been read may fill only a quarter, so that they cannot keep the others out.
   bool take(std::int64_t bytes, bool has_reader);
   void give(std::int64_t bytes) { used_.fetch_sub(bytes, std::memory_order_relaxed); }
   std::int64_t used() const { return used_.load(std::memory_order_relaxed); }
 
  private:
-  const std::int64_t bytes_max_;
+  std::atomic<std::int64_t> bytes_max_;
   std::atomic<std::int64_t> used_{0};
 };
 

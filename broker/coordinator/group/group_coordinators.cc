@@ -57,7 +57,13 @@ GroupCoordinators::GroupCoordinators(const GroupEnvironment& environment, base::
             .load_buffer_bytes = static_cast<std::size_t>(environment.config.offsets_load_buffer_size()),
             .load_time = &load_time,
             .standby_lag = &standby_lag,
-            .standby_entries = &standby_entries} {}
+            .standby_entries = &standby_entries},
+      member_bytes_max_(environment.member_bytes_max) {}
+
+void GroupCoordinators::limit_member_bytes(std::int64_t bytes_max) {
+  const std::int64_t withheld = std::max<std::int64_t>(member_bytes_max_ - bytes_max, 0);
+  member_bytes_ += withheld - std::exchange(withheld_bytes_, withheld);
+}
 
 aio::Task<kafka::OffsetFetchResponse> GroupCoordinators::offset_fetch(aio::Reactor& here, Caller caller,
                                                                       kafka::OffsetFetchRequest request) {

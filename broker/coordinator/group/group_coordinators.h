@@ -40,11 +40,16 @@ class GroupCoordinators final : public Runtime<GroupShard> {
   // Topics were deleted: their committed offsets go too, once they are loaded.
   aio::Task<> on_topics_deleted(aio::Reactor& here, std::vector<DeletedTopic> topics);
 
+  // Lowers the environment's limit on the memory of members. Existing members stay. One thread calls it.
+  void limit_member_bytes(std::int64_t bytes_max);
+
   TopicCreationCache& topic_creations() { return topic_creations_; }
 
  private:
   const ShardKind kind_;
-  std::atomic<std::int64_t> member_bytes_ = 0;  // What the members of all groups occupy.
+  const std::int64_t member_bytes_max_;
+  std::int64_t withheld_bytes_ = 0;             // The limit is lowered by this much.
+  std::atomic<std::int64_t> member_bytes_ = 0;  // This is what all members occupy, plus `withheld_bytes_`.
   TopicCreationCache topic_creations_;
 };
 

@@ -23,4 +23,20 @@ void fit_caches_to_memory(std::size_t memory_bytes, base::Properties& properties
   limit(replication::CleanerConfig().map_bytes_max, 8);
 }
 
+void MemoryLimit::set_at_start(std::size_t bytes, base::Properties& properties) {
+  bytes_ = bytes;
+  fit_caches_to_memory(bytes, fitted_at_start_);
+  std::erase_if(fitted_at_start_, [&](const auto& entry) { return !properties.insert(entry).second; });
+}
+
+base::Properties MemoryLimit::refit(base::Properties properties) const {
+  // Another value is a dynamic config.
+  for (const auto& [name, value] : fitted_at_start_) {
+    if (const auto found = properties.find(name); found != properties.end() && found->second == value)
+      properties.erase(found);
+  }
+  fit_caches_to_memory(bytes_, properties);
+  return properties;
+}
+
 }  // namespace penstock::server

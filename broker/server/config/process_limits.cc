@@ -1,9 +1,11 @@
 #include "broker/server/config/process_limits.h"
 
+#include <fcntl.h>
 #include <sched.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cstdlib>
 #include <fstream>
@@ -117,6 +119,23 @@ void lower_limit(std::optional<std::size_t>& limit, std::optional<std::size_t> o
   if (other && (!limit || *other < *limit)) limit = other;
 }
 
+std::vector<std::string> memory_limit_paths(const std::string& root) {
+  std::vector<std::string> paths;
+  for (const std::string& directory : cgroup_directories(root, ""))
+    paths.insert(paths.end(), {directory + "/memory.max", directory + "/memory.high"});
+  for (const std::string& directory : cgroup_directories(root, "memory"))
+    paths.push_back(directory + "/memory.limit_in_bytes");
+  return paths;
+}
+
+std::size_t machine_memory() {
+  const long pages = ::sysconf(_SC_PHYS_PAGES);
+  const long page_bytes = ::sysconf(_SC_PAGESIZE);
+  constexpr std::size_t kUnknown = std::size_t{1} << 30;
+  return pages > 0 && page_bytes > 0 ? static_cast<std::size_t>(pages) * static_cast<std::size_t>(page_bytes)
+                                     : kUnknown;
+}
+
 }  // namespace
 
 CgroupLimits read_cgroup_limits(const std::string& root) {
@@ -124,15 +143,13 @@ CgroupLimits read_cgroup_limits(const std::string& root) {
   for (const std::string& directory : cgroup_directories(root, "")) {
     lower_limit(limits.cores,
                 cores_of(cgroup_number(directory + "/cpu.max"), cgroup_number(directory + "/cpu.max", 1)));
-    lower_limit(limits.memory_bytes, cgroup_number(directory + "/memory.max"));
-    lower_limit(limits.memory_bytes, cgroup_number(directory + "/memory.high"));
   }
   for (const std::string& directory : cgroup_directories(root, "cpu")) {
     lower_limit(limits.cores, cores_of(cgroup_number(directory + "/cpu.cfs_quota_us"),
                                        cgroup_number(directory + "/cpu.cfs_period_us")));
   }
-  for (const std::string& directory : cgroup_directories(root, "memory"))
-    lower_limit(limits.memory_bytes, cgroup_number(directory + "/memory.limit_in_bytes"));
+  for (const std::string& path : memory_limit_paths(root))
+    lower_limit(limits.memory_bytes, cgroup_number(path));
   return limits;
 }
 
@@ -153,13 +170,30 @@ std::size_t default_reactor_count() {
 }
 
 std::size_t available_memory() {
-  const long pages = ::sysconf(_SC_PHYS_PAGES);
-  const long page_bytes = ::sysconf(_SC_PAGESIZE);
-  constexpr std::size_t kUnknown = std::size_t{1} << 30;
-  std::size_t bytes = pages > 0 && page_bytes > 0
-                          ? static_cast<std::size_t>(pages) * static_cast<std::size_t>(page_bytes)
-                          : kUnknown;
-  if (const auto limit = read_cgroup_limits().memory_bytes) bytes = std::min(bytes, *limit);
+  return std::min(machine_memory(), read_cgroup_limits().memory_bytes.value_or(SIZE_MAX));
+}
+
+MemoryLimitReader::MemoryLimitReader(const std::string& root) {
+  for (const std::string& path : memory_limit_paths(root)) {
+    const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    if (descriptor >= 0) files_.push_back({descriptor, std::nullopt});
+  }
+}
+
+MemoryLimitReader::~MemoryLimitReader() {
+  for (const File& file : files_) ::close(file.descriptor);
+}
+
+std::size_t MemoryLimitReader::read() {
+  std::size_t bytes = machine_memory();
+  for (File& file : files_) {
+    std::array<char, 32> buffer{};
+    if (const ssize_t size = ::pread(file.descriptor, buffer.data(), buffer.size(), 0); size > 0) {
+      const std::string_view text(buffer.data(), static_cast<std::size_t>(size));
+      file.limit = parse_process_limit(text.substr(0, text.find('\n')));
+    }
+    bytes = std::min(bytes, file.limit.value_or(SIZE_MAX));
+  }
   return bytes;
 }
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace penstock::server {
 
@@ -31,5 +32,28 @@ std::size_t default_reactor_count();
 
 // In bytes: the cgroup's limit, or the machine's memory when that is less.
 std::size_t available_memory();
+
+// Reads the same limit as available_memory() repeatedly, because it changes when a pod is resized in place.
+// The cgroup's files stay open, so it also works while the process has no file descriptor to spare.
+//
+// Threads: one at a time.
+class MemoryLimitReader {
+ public:
+  // `root` is as for read_cgroup_limits().
+  explicit MemoryLimitReader(const std::string& root = "");
+  ~MemoryLimitReader();
+  MemoryLimitReader(const MemoryLimitReader&) = delete;
+  MemoryLimitReader& operator=(const MemoryLimitReader&) = delete;
+
+  // A file that cannot be read keeps the limit that it had last.
+  std::size_t read();
+
+ private:
+  struct File {
+    int descriptor = -1;
+    std::optional<std::size_t> limit;
+  };
+  std::vector<File> files_;
+};
 
 }  // namespace penstock::server

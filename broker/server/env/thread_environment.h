@@ -22,9 +22,10 @@ class ThreadEnvironment final : public Environment {
   ~ThreadEnvironment() override;
   // Ends and joins every thread: nothing runs any more.
   void stop();
-  // Bounds the kernel's buffers for the connections of the listeners that are created from now on.
+  // Bounds the kernel's buffers for accepted connections. Make the first call before a listener is created.
   void limit_socket_buffers(std::size_t bytes) {
-    socket_buffers_ = std::make_shared<net::SocketBufferBudget>(clock_, bytes);
+    if (!socket_buffers_) socket_buffers_ = std::make_shared<net::SocketBufferBudget>(clock_, bytes);
+    socket_buffers_->bytes = bytes;
   }
 
   base::Disk& disk() override { return disk_; }

@@ -161,17 +161,12 @@ void MetadataPublisher::apply_broker_configs(const ImageUpdate& update) const {
   if (!is_changed) return;
   warn_of_ignored_configs(update, parts_.config, parts_.self);
   replication::ReplicationConfig config;
-  replication::CleanerConfig cleaner;
   const base::Properties properties = parts_.config.broker_properties(*update.after);
-  for (base::ConfigSection* section :
-       {static_cast<base::ConfigSection*>(&config), static_cast<base::ConfigSection*>(&cleaner)}) {
-    if (const auto loaded = section->load(properties); !loaded) {
-      log.error("Failed to apply dynamic broker configs; keeping the previous values: {}",
-                loaded.error().what());
-      return;
-    }
+  if (const auto loaded = config.load(properties); !loaded) {
+    log.error("Failed to apply dynamic broker configs; keeping the previous values: {}",
+              loaded.error().what());
+    return;
   }
-  if (parts_.cleaner != nullptr) parts_.cleaner->set_limits(replication::CleanerLimits(cleaner));
   parts_.replicas.set_throttled_rates(config.leader_throttled_rate(), config.follower_throttled_rate());
   parts_.replicas.set_partitions_verified(config.is_partition_verified());
   if (parts_.on_broker_configs) parts_.on_broker_configs(properties);

@@ -23,7 +23,6 @@
 #include "broker/coordinator/group/group_coordinators.h"
 #include "broker/coordinator/share/share_coordinators.h"
 #include "broker/handlers/records/replica_waits.h"
-#include "broker/maintenance/log_cleaner.h"
 #include "broker/metadata/config_view.h"
 #include "broker/metadata/image_source.h"
 #include "broker/replication/replica_manager.h"
@@ -47,7 +46,6 @@ class MetadataPublisher {
     metadata::ImageSource& images;
     const metadata::BrokerConfigView& config;
     replication::ReplicaManager& replicas;
-    replication::LogCleaner* cleaner = nullptr;  // Null: nothing is cleaned.
     coordinator::GroupCoordinators& groups;
     coordinator::ShardTable* transactions = nullptr;               // Null: there are none.
     coordinator::ShareCoordinators* share_coordinators = nullptr;  // It may be null.

@@ -1,8 +1,6 @@
 #include "broker/server/subsystems/groups.h"
 
-#include <algorithm>
 #include "broker/server/config/group_configs.h"
-#include "broker/server/config/process_limits.h"
 #include "broker/server/env/logger.h"
 
 namespace penstock::server {
@@ -15,13 +13,15 @@ base::Result<> GroupSubsystem::load() {
 }
 
 base::Result<> GroupSubsystem::open() {
-  const std::int64_t member_bytes_max =
-      std::min(coordinator::GroupTable::kMemberBytesMax, static_cast<std::int64_t>(available_memory() / 2));
   groups_ = std::make_unique<coordinator::GroupCoordinators>(
-      coordinator::GroupEnvironment{config_, protocols_, node().metadata->images(), member_bytes_max},
+      coordinator::GroupEnvironment{config_, protocols_, node().metadata->images()},
       node().environment->random());
   node().services.groups = groups_.get();
   return {};
+}
+
+void GroupSubsystem::fit_to_memory() {
+  groups_->limit_member_bytes(static_cast<std::int64_t>(node().memory.bytes() / 2));
 }
 
 void GroupSubsystem::warn_about_invalid_configs() const {

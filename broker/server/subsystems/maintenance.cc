@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "broker/handlers/backup_guards.h"
+#include "broker/server/env/logger.h"
 
 namespace penstock::server {
 
@@ -32,7 +33,23 @@ base::Result<> MaintenanceSubsystem::open() {
                                    .open_replica = std::move(open_replica),
                                    .free_bytes = free_bytes});
   replicas.on_damage(scrubber_->alarm());
+  in_effect_ = node().properties;
   return {};
+}
+
+void MaintenanceSubsystem::fit_to_memory() {
+  replication::CleanerConfig config;
+  if (const auto loaded = config.load(node().memory.refit(in_effect_)); !loaded) {
+    log.error("Failed to apply the log cleaner's configs; keeping the previous values: {}",
+              loaded.error().what());
+    return;
+  }
+  cleaner_->set_limits(replication::CleanerLimits(config));
+}
+
+void MaintenanceSubsystem::reconfigure(const base::Properties& in_effect) {
+  in_effect_ = in_effect;
+  fit_to_memory();
 }
 
 void MaintenanceSubsystem::start() {

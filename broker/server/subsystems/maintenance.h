@@ -15,16 +15,18 @@ class MaintenanceSubsystem final : public Subsystem {
       : Subsystem(context, Role::kBroker, {&config_}), replication_(replication) {}
 
   base::Result<> open() override;
+  void fit_to_memory() override;
+  void reconfigure(const base::Properties& in_effect) override;
   void describe(nlohmann::ordered_json& broker) const override;
   void start();
   aio::Task<> stop();
 
   const replication::CleanerConfig& config() const { return config_; }
-  replication::LogCleaner& cleaner() { return *cleaner_; }
 
  private:
   ReplicationSubsystem& replication_;
   replication::CleanerConfig config_;
+  base::Properties in_effect_;  // These include the dynamic broker configs.
   std::unique_ptr<replication::LogCleaner> cleaner_;
   std::unique_ptr<replication::LogScrubber> scrubber_;
 };

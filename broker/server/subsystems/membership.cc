@@ -61,7 +61,6 @@ void MembershipSubsystem::open_publisher() {
                                .images = *services.images,
                                .config = *services.config,
                                .replicas = *services.replicas,
-                               .cleaner = &uses_.maintenance.cleaner(),
                                .groups = *services.groups,
                                .transactions = services.transactions,
                                .share_coordinators = services.share_coordinators,

@@ -9,7 +9,6 @@
 #include "broker/server/publish/directory_assigner.h"
 #include "broker/server/publish/internal_topics.h"
 #include "broker/server/publish/metadata_publisher.h"
-#include "broker/server/subsystems/maintenance.h"
 #include "broker/server/subsystems/transactions.h"
 
 namespace penstock::server {
@@ -20,7 +19,6 @@ class MembershipSubsystem final : public Subsystem {
     SecuritySubsystem& security;
     StorageSubsystem& storage;
     ReplicationSubsystem& replication;
-    MaintenanceSubsystem& maintenance;
     TransactionSubsystem& transactions;
   };
   MembershipSubsystem(NodeContext& context, Uses uses)

@@ -7,7 +7,6 @@
 #include <fmt/ranges.h>
 
 #include "broker/metrics/quorum.h"
-#include "broker/server/config/process_limits.h"
 #include "broker/server/env/version.h"
 
 namespace penstock::server {
@@ -23,7 +22,7 @@ const base::Family ready(base::Family::kGauge, "penstock_ready", "",
                          "1 while this broker is unfenced and serves requests.");
 const base::Family memory_limit(
     base::Family::kGauge, "penstock_memory_limit_bytes", "",
-    "Memory limit of this process's cgroup at startup, or the machine's memory if there is no limit.");
+    "Memory limit of this process's cgroup, or the machine's memory if there is no limit.");
 const base::Family broker_state_gauge(
     base::Family::kGauge, "kafka_server_kafkaserver_brokerstate", "",
     "State of this broker: 1 while it starts, 3 while it runs, and 6 while it shuts down.");
@@ -72,10 +71,10 @@ void MetricsSubsystem::add_routes(AdminRoutes& routes) {
       .groups = node().services.groups,
       .share_coordinators = node().services.share_coordinators,
       .links = lag_links_.get()};
-  auto write_own = [this, &control, limit = available_memory(),
+  auto write_own = [this, &control,
                     window = metrics::Window<raft::RaftTally>(control.now())](base::Exposition& out) mutable {
     for (const Subsystem* subsystem : node().subsystems) subsystem->write_metrics(out);
-    out.add(memory_limit, static_cast<double>(limit));
+    out.add(memory_limit, static_cast<double>(node().memory.bytes()));
     metrics::write_quorum(out, node().metadata->raft(), window, control.now());
   };
   collector_ = std::make_unique<metrics::Collector>(std::move(sources), std::move(write_own));

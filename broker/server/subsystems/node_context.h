@@ -11,6 +11,7 @@
 #include "broker/metadata/config.h"
 #include "broker/node/broker_lifecycle.h"
 #include "broker/node/metadata_node.h"
+#include "broker/server/config/cache_sizes.h"
 #include "broker/server/config/config.h"
 #include "broker/server/env/environment.h"
 #include "broker/server/env/peer_redirects.h"
@@ -25,6 +26,7 @@ struct NodeContext {
   PeerRedirects redirects;
   Environment* environment = nullptr;
 
+  MemoryLimit memory;  // Once the node has started, only the control reactor uses it.
   ServerConfig server;
   metadata::MetadataConfig metadata_config;
   bool is_broker = false;

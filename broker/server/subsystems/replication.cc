@@ -7,8 +7,10 @@
 #include <nlohmann/json.hpp>
 
 #include "broker/replication/isr_state.h"
-#include "broker/server/config/process_limits.h"
+#include "broker/server/env/logger.h"
 #include "broker/storage/producer_budget.h"
+#include "broker/storage/segment_cache.h"
+#include "broker/storage/tail_cache.h"
 
 namespace penstock::server {
 
@@ -28,11 +30,11 @@ const base::Family producer_ids_max(
     base::Family::kGauge, "penstock_producer_ids_max", "",
     "Number of producer IDs above which this broker evicts idle producers and delays new ones.");
 
-std::int64_t producer_id_limit(const replication::ReplicationConfig& config) {
+std::int64_t producer_id_limit(const replication::ReplicationConfig& config, std::size_t memory_bytes) {
   // An ID takes about 250 bytes, so this allows them a sixteenth of the memory.
   constexpr std::size_t kMemoryBytesPerId = 4096;
   if (config.producer_ids_max() > 0) return config.producer_ids_max();
-  return static_cast<std::int64_t>(available_memory() / kMemoryBytesPerId);
+  return static_cast<std::int64_t>(memory_bytes / kMemoryBytesPerId);
 }
 
 }  // namespace
@@ -40,7 +42,6 @@ std::int64_t producer_id_limit(const replication::ReplicationConfig& config) {
 base::Result<> ReplicationSubsystem::open() {
   const std::vector<aio::Reactor*>& lanes = node().environment->lanes();
   replicas_ = std::make_unique<replication::ReplicaManager>(node().id(), config_, lanes, storage_.logs());
-  replicas_->producer_budget().set_limit(producer_id_limit(config_));
   replication::ReplicaLinks links;
   for (aio::Reactor* lane : lanes)
     links.transports.push_back(
@@ -61,6 +62,15 @@ base::Result<> ReplicationSubsystem::open() {
   node().services.fetch_sessions = fetch_sessions_.get();
   node().services.replica_waits = replica_waits_.get();
   return {};
+}
+
+void ReplicationSubsystem::fit_to_memory() {
+  replicas_->producer_budget().set_limit(producer_id_limit(config_, node().memory.bytes()));
+  replication::ReplicationConfig fitted;
+  if (const auto loaded = fitted.load(node().memory.refit(node().properties)); !loaded)
+    return log.error("Failed to resize the caches of logs: {}", loaded.error().what());
+  replicas_->tail_cache_budget().set_bytes_max(fitted.tail_cache_bytes_max());
+  replicas_->segment_cache().set_index_bytes_max(static_cast<std::size_t>(fitted.index_cache_bytes_max()));
 }
 
 void ReplicationSubsystem::begin_stop() {

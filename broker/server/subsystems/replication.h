@@ -21,6 +21,7 @@ class ReplicationSubsystem final : public Subsystem {
       : Subsystem(context, Role::kBroker, {&config_}), security_(security), storage_(storage) {}
 
   base::Result<> open() override;
+  void fit_to_memory() override;
   void describe(nlohmann::ordered_json& broker) const override;
   void write_metrics(base::Exposition& out) const override;
   aio::Task<base::Result<>> start() { return replicas_->start(node().control()); }

@@ -21,9 +21,9 @@ const base::Family request_memory_waiting(
 // With this much, the reserve holds a request of the clients' default maximum size.
 constexpr std::size_t kListenerBytesMin = 64 << 20;
 
-std::shared_ptr<net::ListenerMemory> listener_memory(std::size_t request_bytes) {
-  return std::make_shared<net::ListenerMemory>(std::max(request_bytes, kListenerBytesMin),
-                                               std::max(request_bytes / 2, kListenerBytesMin));
+void resize_listener_memory(net::ListenerMemory& memory, std::size_t request_bytes) {
+  memory.requests.set_bytes_max(std::max(request_bytes, kListenerBytesMin));
+  memory.responses.set_bytes_max(std::max(request_bytes / 2, kListenerBytesMin));
 }
 
 }  // namespace
@@ -38,12 +38,8 @@ base::Result<> RequestSubsystem::validate() {
 }
 
 base::Result<> RequestSubsystem::open() {
-  const ServerConfig& server = node().server;
-  const std::size_t bytes = server.queued_bytes_max() > 0
-                                ? static_cast<std::size_t>(server.queued_bytes_max())
-                                : default_memory_bytes_;
-  memory_ = listener_memory(bytes);
-  controller_memory_ = listener_memory(bytes / 4);
+  memory_ = std::make_shared<net::ListenerMemory>(kListenerBytesMin, kListenerBytesMin);
+  controller_memory_ = std::make_shared<net::ListenerMemory>(kListenerBytesMin, kListenerBytesMin);
   const double burst_seconds =
       static_cast<double>(config_.mutation_windows()) * config_.mutation_window_seconds();
   mutations_ =
@@ -53,6 +49,13 @@ base::Result<> RequestSubsystem::open() {
   node().services.mutations = mutations_.get();
   node().services.request_log = &log_;
   return {};
+}
+
+void RequestSubsystem::fit_to_memory() {
+  const std::int64_t configured = node().server.queued_bytes_max();
+  const std::size_t bytes = configured > 0 ? static_cast<std::size_t>(configured) : node().memory.bytes() / 4;
+  resize_listener_memory(*memory_, bytes);
+  resize_listener_memory(*controller_memory_, bytes / 4);
 }
 
 void RequestSubsystem::add_routes(AdminRoutes& routes) { add_log_routes(routes.api, node().control(), log_); }

@@ -15,10 +15,9 @@ class RequestSubsystem final : public Subsystem {
  public:
   explicit RequestSubsystem(NodeContext& context) : Subsystem(context, Role::kAny, {&config_}) {}
 
-  // Sets the memory of all requests, which applies unless queued.max.request.bytes is set.
-  void set_default_memory(std::size_t bytes) { default_memory_bytes_ = bytes; }
   base::Result<> validate() override;
   base::Result<> open() override;
+  void fit_to_memory() override;
   void add_routes(AdminRoutes& routes) override;
   void write_metrics(base::Exposition& out) const override;
 
@@ -29,7 +28,6 @@ class RequestSubsystem final : public Subsystem {
 
  private:
   handlers::HandlerConfig config_;
-  std::size_t default_memory_bytes_ = std::size_t{256} << 20;
   std::shared_ptr<net::ListenerMemory> memory_;
   std::shared_ptr<net::ListenerMemory> controller_memory_;
   std::unique_ptr<handlers::MutationQuotas> mutations_;

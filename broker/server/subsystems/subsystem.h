@@ -51,6 +51,8 @@ class Subsystem {
   virtual void describe(nlohmann::ordered_json& /*broker*/) const {}
   virtual void write_metrics(base::Exposition& /*out*/) const {}
 
+  // Sizes its budgets for node().memory. It is called after open(), and whenever the memory limit changes.
+  virtual void fit_to_memory() {}
   // With the broker role, this receives the broker configs in effect whenever a dynamic one has changed.
   virtual void reconfigure(const base::Properties& /*in_effect*/) {}
   // With the broker role, these receive each image before and after the replicas and coordinators follow it.

@@ -1,5 +1,7 @@
 #include "broker/server/subsystems/transfers.h"
 
+#include "broker/server/env/logger.h"
+
 namespace penstock::server {
 
 namespace {
@@ -15,6 +17,13 @@ const base::Family transfer_memory_max(base::Family::kGauge, "penstock_transfer_
 base::Result<> TransferSubsystem::open() {
   budget_.emplace(config_.memory_bytes());
   return {};
+}
+
+void TransferSubsystem::fit_to_memory() {
+  TransferConfig fitted;
+  if (const auto loaded = fitted.load(node().memory.refit(node().properties)); !loaded)
+    return log.error("Failed to resize the memory of transfers: {}", loaded.error().what());
+  budget_->set_bytes(fitted.memory_bytes());
 }
 
 void TransferSubsystem::write_metrics(base::Exposition& out) const {

@@ -13,6 +13,7 @@ class TransferSubsystem final : public Subsystem {
   explicit TransferSubsystem(NodeContext& context) : Subsystem(context, Role::kBroker, {&config_}) {}
 
   base::Result<> open() override;
+  void fit_to_memory() override;
   void write_metrics(base::Exposition& out) const override;
 
   // REQUIRES: it is open.

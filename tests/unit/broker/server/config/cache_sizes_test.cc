@@ -22,5 +22,17 @@ TEST(CacheSizes, KeepTheirDefaultsFromOneGibibyte) {
   EXPECT_TRUE(properties.empty());
 }
 
+TEST(CacheSizes, FollowAChangedLimitUnlessTheyAreSet) {
+  base::Properties properties = {{"penstock.remote.cache.bytes", "9"}};
+  MemoryLimit limit;
+  limit.set_at_start(64 << 20, properties);
+  properties["log.cleaner.dedupe.buffer.size"] = "7";
+  limit.set(1 << 30);
+  EXPECT_EQ(limit.refit(properties), (base::Properties{{"log.cleaner.dedupe.buffer.size", "7"},
+                                                       {"penstock.remote.cache.bytes", "9"}}));
+  limit.set(32 << 20);
+  EXPECT_EQ(limit.refit(properties).at("penstock.tail.cache.bytes.max"), "2097152");
+}
+
 }  // namespace
 }  // namespace penstock::server::cache_sizes_test

@@ -27,10 +27,24 @@ class CgroupLimitsTest : public ::testing::Test {
     write("/proc/self/mountinfo", mounts);
   }
   CgroupLimits limits() const { return read_cgroup_limits(root_.path()); }
+  MemoryLimitReader reader() const { return MemoryLimitReader(root_.path()); }
 
  private:
   penstock::testing::TempDir root_;
 };
+
+TEST_F(CgroupLimitsTest, FollowsAMemoryLimitThatChanges) {
+  place_process("0::/pod\n", kV2Mount);
+  write("/sys/fs/cgroup/pod/memory.max", "8000\n");
+  MemoryLimitReader limit = reader();
+  EXPECT_EQ(limit.read(), 8000U);
+  write("/sys/fs/cgroup/pod/memory.max", "900\n");
+  EXPECT_EQ(limit.read(), 900U);
+  write("/sys/fs/cgroup/pod/memory.max", "");
+  EXPECT_EQ(limit.read(), 900U) << "a failed read does not lift the limit";
+  write("/sys/fs/cgroup/pod/memory.max", "max\n");
+  EXPECT_GT(limit.read(), 8000U);
+}
 
 TEST_F(CgroupLimitsTest, ReadsTheLimitsOfASystemdService) {
   place_process("0::/system.slice/broker.service\n", kV2Mount);

@@ -54,7 +54,7 @@ inline constexpr LimitDescription kLimits[] = {
      "Replay fewer partitions at a time, or add brokers", true},
     {Limit::kRemoteFetchQuota, "remote_fetch_quota", "remote.log.manager.fetch.max.bytes.per.second",
      "reads from tiered storage", "Raise the quota", true},
-    {Limit::kProducerIds, "producer_ids", "penstock.producer.ids.max", "the first batches of new producers",
+    {Limit::kProducerIds, "producer_ids", "penstock.producer.ids.max", "producers whose state is on disk",
      "Make applications reuse their producers, or give the broker more memory"},
     {Limit::kTlsHandshakes, "tls_handshakes", "", "new TLS connections",
      "Make clients reuse their connections, or give the broker more CPU"},

@@ -158,7 +158,6 @@ Appender::Result Appender::append_validated(std::span<std::uint8_t> batch, const
   outcome.end_offset = appended->last_offset + 1;
   outcome.log_append_time_ms = appended->log_append_time_ms;
   outcome.log_start_offset = appended->log_start_offset;
-  outcome.delay_ms = appended->delay_ms;
   if (!appended->is_duplicate) announce(appended->bytes, end_before);
   return outcome;
 }

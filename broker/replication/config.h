@@ -137,9 +137,9 @@ struct ReplicationConfig : base::ConfigSection {
       0,
       {.min = 0},
       base::Update::kReadOnly,
-      "The number of producer IDs, summed over all partitions, above which the broker evicts idle producers "
-      "and "
-      "delays new ones. 0 means one for every 4 KiB of the memory limit."};
+      "The number of producer IDs, summed over all partitions, above which the broker moves the least "
+      "recently "
+      "used ones from memory to disk. 0 means one for every 4 KiB of the memory limit."};
   base::Key<bool> is_partition_verified{
       this,
       "transaction.partition.verification.enable",

@@ -130,7 +130,7 @@ base::Result<> Follower::append_behind_start(const LeaderData& data, std::int64_
                          first->last_offset() >= start;
   if (is_behind) TRY(replica_.log->begin_anew(first->base_offset(), DeletionReason::kLeaderLogStart));
   const Offset end_before = replica_.log->log_end_offset();
-  auto appended = replica_.log->append_as_follower(data.records, wall_ms, data.high_watermark);
+  auto appended = replica_.log->append_as_follower(data.records, wall_ms);
   if (is_behind) {
     // Without the checkpoint, the log would start at that batch after a crash.
     replica_.is_truncation_unsaved = true;

@@ -285,7 +285,8 @@ Partition* PartitionSet::find_to_append(const ProduceItem& item, AppendOutcome& 
 
 void PartitionSet::follow_up(Partition& partition, std::int16_t acks, AppendOutcome& outcome,
                              CommitWaits& waits) {
-  if (!outcome.is_ok()) return;
+  // A refused batch can be waiting for a job that reads or evicts producers.
+  if (!outcome.is_ok()) return start_background_work(partition);
   if (waits.add_write(*partition.as_leader(), acks, outcome) && acks == 1)
     awaiting_lease_.insert(partition.key());
   start_background_work(partition);

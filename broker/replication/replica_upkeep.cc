@@ -190,7 +190,8 @@ aio::Task<> ReplicaManager::look_after_idle_once(Shard& shard, Sweep sweep) {
     if (pace.is_turn_over()) co_await pace.yield();
     if (shard.stopping.is_cancelled()) co_return;
     Partition* partition = shard.set.find(key);
-    if (partition != nullptr) partition->untracked_log().fit_producer_budget(shard.reactor->wall_ms());
+    if (partition != nullptr && partition->untracked_log().fit_producer_budget(shard.reactor->wall_ms()))
+      shard.set.start_background_work(*partition);
     const bool may_rest =
         partition != nullptr && partition->look_after_idle(shard.active_files->are_scarce());
     co_await shard.set.run_flushes(key);

@@ -140,7 +140,6 @@ struct AppendOutcome {
   std::vector<kafka::RecordError> record_errors;
   std::string message;
   bool is_acks_one_replicated = false;  // It has acks=1, and a follower could replace its leader.
-  std::int32_t delay_ms = 0;            // The producer is new, and the broker has too many.
   std::size_t unpacked_bytes = 0;
   bool takes_long = false;  // Nothing was appended: check beside the reactor, then append_checked().
 

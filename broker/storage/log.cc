@@ -91,12 +91,13 @@ void Log::set_cleaned_until(std::optional<Offset> offset) { state_->cleaned_unti
 LastOfProducers Log::last_of_producers() const { return state_->producers.last_of_each(); }
 
 void Log::expire_producers(std::int64_t now_ms) { state_->producers.expire(now_ms); }
-void Log::fit_producer_budget(std::int64_t now_ms) {
-  state_->producers.set_time(now_ms);
-  state_->producers.fit_budget();
+bool Log::fit_producer_budget(std::int64_t now_ms) {
+  const std::size_t queued = state_->jobs.size();
+  state_->eviction.maintain(now_ms);
+  return state_->jobs.size() > queued;
 }
 bool Log::has_producer(kafka::ProducerId producer_id) const {
-  return state_->producers.find(producer_id) != nullptr;
+  return state_->producers.find(producer_id) != nullptr || state_->eviction.may_have(producer_id);
 }
 std::size_t Log::producer_count() const { return state_->producers.size(); }
 bool Log::has_open_transaction(kafka::ProducerId producer_id) const {

@@ -64,7 +64,7 @@ struct LogOptions {
   std::shared_ptr<TailCacheBudget> tail_cache_budget;  // Shared by all logs; null: only the bound above.
   std::shared_ptr<SegmentCache> segment_cache;         // Shared by all logs; null: a small one of its own.
   std::shared_ptr<ActiveFiles> active_files;           // Shared by all logs; null: nobody counts.
-  // All logs share the budget, which may be null. With a budget, recovery needs the wall-clock time.
+  // All logs share the budget, which may be null. Producers expire by the wall-clock time.
   std::shared_ptr<ProducerBudget> producer_budget{};
   std::int64_t opened_ms = 0;
 };
@@ -139,10 +139,8 @@ class Log {
   base::Result<AppendInfo> append_as_leader(std::span<std::uint8_t> batches, LeaderAppend how);
   // Appends what the leader sent, offsets and epochs as they are; half a batch at the end is ignored.
   // AppendInfo::bytes says how much was taken. ERRORS: as above; kCorrupt (length, magic, CRC), kOutOfRange
-  // (the first batch does not begin at the log's end or later). Batches below `new_from` are history, so
-  // their arrival does not show that their producers are live.
-  base::Result<AppendInfo> append_as_follower(base::ByteSpan batches, std::int64_t now_ms,
-                                              Offset new_from = Offset{INT64_MAX});
+  // (the first batch does not begin at the log's end or later).
+  base::Result<AppendInfo> append_as_follower(base::ByteSpan batches, std::int64_t now_ms);
   // Lets the following appends share one write: they count as appended, but are not in the file until
   // write_held(). REQUIRES: until then, nothing reads, flushes or truncates the log, runs its jobs, or moves
   // its high watermark. A log whose file is closed holds nothing back.
@@ -270,9 +268,10 @@ class Log {
   // --- Producers -----------------------------------------------------------------------------------------
   // Forgets producers idle for longer than the expiration. Call every 10 minutes.
   void expire_producers(std::int64_t now_ms);
-  // Evicts idle producers if the broker has too many. Call it periodically, because a log that gets no new
-  // producers evicts none by itself.
-  void fit_producer_budget(std::int64_t now_ms);
+  // Evicts producers if the broker has too many, and maintains their files. Call it periodically, because a
+  // log without appends does neither by itself. Returns whether it has queued a job.
+  bool fit_producer_budget(std::int64_t now_ms);
+  // This can also be true of an unknown producer that may have been evicted. Its order is kept all the same.
   bool has_producer(kafka::ProducerId producer_id) const;
   std::size_t producer_count() const;
   // Whether an open transaction of this producer has begun here.
@@ -308,8 +307,7 @@ class Log {
  private:
   friend struct LogState;
   explicit Log(std::unique_ptr<LogState> state);
-  base::Result<AppendInfo> append_checked(base::ByteSpan batches, std::int64_t now_ms, Offset new_from,
-                                          AppendInfo info);
+  base::Result<AppendInfo> append_checked(base::ByteSpan batches, std::int64_t now_ms, AppendInfo info);
 
   std::unique_ptr<LogState> state_;
 };

@@ -23,21 +23,19 @@ struct Span {
   std::int64_t max_timestamp = kafka::kNoTimestamp;
 };
 
-void apply_producers(LogState& s, const RecordBatchView& batch, std::int64_t now_ms, Offset new_from) {
+void apply_producers(LogState& s, const RecordBatchView& batch, std::int64_t now_ms) {
   if (!s.options.has_producer_state) return;
-  s.producers.set_time(now_ms);
-  if (auto aborted = s.producers.apply(batch, now_ms, batch.base_offset() >= new_from))
-    s.active.add_aborted(*aborted);
+  if (auto aborted = s.producers.apply(batch, now_ms)) s.active.add_aborted(*aborted);
 }
 
 // The batches are in the file, behind what it had.
-void account(LogState& s, base::ByteSpan batches, std::int64_t now_ms, Offset new_from) {
+void account(LogState& s, base::ByteSpan batches, std::int64_t now_ms) {
   BatchCursor cursor(batches);
   for (auto batch = cursor.next(); batch && *batch; batch = cursor.next()) {
     const RecordBatchView& view = **batch;
     const LogOffsetMetadata where{view.base_offset(), s.active.base(), s.active.size_bytes()};
     s.active.add(view);
-    apply_producers(s, view, now_ms, new_from);
+    apply_producers(s, view, now_ms);
     s.epochs.assign(view.leader_epoch(), view.base_offset());
     s.tail.append(view.bytes(), where, view.last_offset());
     s.log_end = view.next_offset();
@@ -134,10 +132,8 @@ base::Result<AppendInfo> Log::append_as_leader(std::span<std::uint8_t> batches, 
     if (view.timestamp_type() == kafka::TimestampType::kLogAppendTime)
       info.log_append_time_ms = view.max_timestamp();
     if (!s.options.has_producer_state || !view.has_producer_id()) continue;
-    const ProducerVerdict verdict = s.producers.validate(view, how);
+    const ProducerVerdict verdict = s.eviction.validate(view, how);
     if (verdict.error != ErrorCode::kNone) return refusal(verdict.error, verdict.message);
-    if (verdict.is_new_producer)
-      info.delay_ms = static_cast<std::int32_t>(s.producers.pace_new_producer_ms(how.now_ms));
     if (verdict.duplicate) {
       info.is_duplicate = true;
       info.base_offset = verdict.duplicate->first_offset();
@@ -147,13 +143,17 @@ base::Result<AppendInfo> Log::append_as_leader(std::span<std::uint8_t> batches, 
       return info;
     }
   }
-  return append_checked(batches, how.now_ms, Offset{0}, std::move(info));
+  return append_checked(batches, how.now_ms, std::move(info));
 }
 
-base::Result<AppendInfo> Log::append_as_follower(base::ByteSpan batches, std::int64_t now_ms,
-                                                 Offset new_from) {
+base::Result<AppendInfo> Log::append_as_follower(base::ByteSpan batches, std::int64_t now_ms) {
   TRY(state_->check_usable());
   if (state_->truncation) TRY(finish_truncation());
+  state_->eviction.advance(now_ms);
+  if (state_->producers.is_full()) {
+    return base::fail(Errc::kLimitExceeded,
+                      "the log is waiting for producers to be moved to disk (penstock.producer.ids.max)");
+  }
   TRY_ASSIGN(const Replicated whole, check_replicated(batches, state_->log_end));
   if (whole.has_gap && state_->files->is_gapless) {
     TRY(state_->files->expect_gaps());
@@ -164,11 +164,10 @@ base::Result<AppendInfo> Log::append_as_follower(base::ByteSpan batches, std::in
     nothing.log_start_offset = state_->log_start;
     return nothing;
   }
-  return append_checked(batches.first(whole.bytes), now_ms, new_from, {});
+  return append_checked(batches.first(whole.bytes), now_ms, {});
 }
 
-base::Result<AppendInfo> Log::append_checked(base::ByteSpan batches, std::int64_t now_ms, Offset new_from,
-                                             AppendInfo info) {
+base::Result<AppendInfo> Log::append_checked(base::ByteSpan batches, std::int64_t now_ms, AppendInfo info) {
   LogState& s = *state_;
   const Span span = span_of(batches);
   const auto bytes = static_cast<std::int64_t>(batches.size());
@@ -190,7 +189,8 @@ base::Result<AppendInfo> Log::append_checked(base::ByteSpan batches, std::int64_
   }
   s.flushed.note_append(s.log_end, bytes, now_ms);
   s.active.note_append(now_ms);
-  account(s, batches, now_ms, new_from);
+  account(s, batches, now_ms);
+  s.eviction.advance(now_ms);
   s.queue(s.active.write_back());
   s.queue(s.active.preallocate(s.config));
 

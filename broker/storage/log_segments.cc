@@ -94,7 +94,7 @@ base::Result<> LogState::remove_now(std::vector<SegmentPtr> segments) {
 
 // Of the log's view of now.
 void LogState::take_producers(RebuiltProducers rebuilt) {
-  rebuilt.state.finish_rebuild();
+  eviction.reset(std::move(rebuilt.evicted));
   rebuilt.state.take_guards(producers);
   producers = std::move(rebuilt.state);
   snapshots.set_offsets(std::move(rebuilt.snapshots));

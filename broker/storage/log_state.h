@@ -12,6 +12,7 @@
 #include "broker/storage/flush_state.h"
 #include "broker/storage/log.h"
 #include "broker/storage/log_files.h"
+#include "broker/storage/producer_eviction.h"
 #include "broker/storage/producer_snapshots.h"
 #include "broker/storage/producer_state.h"
 #include "broker/storage/segment_changes.h"
@@ -41,6 +42,7 @@ struct LogState {
   FlushState flushed;
   EpochHistory epochs;
   ProducerState producers;
+  ProducerEviction eviction{*this};
   ProducerSnapshots snapshots;
   TailCache tail;
   std::optional<base::Bytes> held;  // The active segment ends with these bytes, but its file does not yet.
@@ -50,6 +52,7 @@ struct LogState {
   RecoveryReport report;
   bool is_missing_records = false;
   Offset producers_known_until{INT64_MAX};  // At the start: see ActiveSegment.
+  std::int64_t last_write_ms = INT64_MAX;   // At the start: no batch has arrived later.
 
   // --- Small helpers (log_state.cc)
   Offset first_base() const { return sealed.empty() ? active.base() : sealed[0]->base(); }

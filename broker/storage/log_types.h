@@ -63,7 +63,6 @@ struct AppendInfo {
   // The same batch was appended before: offsets and time are those of that append.
   bool is_duplicate = false;
   bool has_rolled = false;
-  std::int32_t delay_ms = 0;  // The response is to wait this long. See producer_budget.h.
   std::int64_t bytes = 0;
 };
 

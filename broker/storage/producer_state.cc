@@ -1,7 +1,9 @@
 #include "broker/storage/producer_state.h"
 
 #include <algorithm>
+#include <iterator>
 #include <span>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -18,7 +20,7 @@ using kafka::ErrorCode;
 
 base::Counter evicted_producers(
     "penstock_producer_ids_evicted_total",
-    "Idle producer IDs that were removed before they expired, because of penstock.producer.ids.max.");
+    "Producer IDs that were moved from memory to disk because of penstock.producer.ids.max.");
 
 struct EndMarker {
   bool is_commit = false;
@@ -39,9 +41,10 @@ std::optional<EndMarker> end_marker(const kafka::RecordBatchView& batch) {
   return marker;
 }
 
-// A timestamp far in the future is no evidence of a recent write.
-bool is_far_future(std::int64_t time_ms, std::int64_t now_ms) {
-  return base::saturating_sub(time_ms, now_ms) > ProducerBudget::kLiveMs;
+// Sequence numbers wrap around, and a new batch must not be taken for an inherited one.
+void drop_distant_batches(ProducerEntry& entry) {
+  if (!entry.inherited.empty() && entry.last_offset > entry.inherited.front().last_offset + INT32_MAX / 2)
+    entry.inherited.clear();
 }
 
 bool is_next_sequence(std::int32_t last, std::int32_t next) {
@@ -107,6 +110,26 @@ void ProducerEntry::add(const ProducerBatch& batch) {
   batches[batch_count++] = batch;
 }
 
+void ProducerEntry::merge(const ProducerEntry& other) {
+  ProducerEntry older = other;
+  if (std::tie(other.epoch, other.last_offset) > std::tie(epoch, last_offset)) {
+    std::swap(*this, older);
+    transaction_first_offset = older.transaction_first_offset;
+  }
+  coordinator_epoch = std::max(coordinator_epoch, older.coordinator_epoch);
+  active_ms = std::max(active_ms, older.active_ms);
+  if (older.epoch != epoch) return;
+  if (inherited.empty() && older.leader_epoch == leader_epoch) inherited = older.inherited;
+  if (inherited.empty() && older.leader_epoch != leader_epoch)
+    inherited.assign(older.recent().begin(), older.recent().end());
+  drop_distant_batches(*this);
+  std::vector<ProducerBatch> all;
+  std::ranges::set_union(recent(), older.recent(), std::back_inserter(all), {}, &ProducerBatch::last_offset,
+                         &ProducerBatch::last_offset);
+  batch_count = 0;
+  for (const ProducerBatch& batch : all) add(batch);
+}
+
 ProducerState::ProducerState(std::int64_t expiration_ms, std::shared_ptr<ProducerBudget> budget,
                              std::int64_t now_ms)
     : expiration_ms_(expiration_ms), now_ms_(now_ms), charge_(std::move(budget)) {}
@@ -124,26 +147,8 @@ ProducerState ProducerState::empty_copy() const {
 }
 
 ProducerState ProducerState::begin_rebuild() {
-  ProducerState state = empty_copy();
-  state.previous_active_ms_.reserve(size());
-  for (const auto& [id, entry] : producers_) {
-    if (!is_far_future(entry.active_ms, now_ms_)) state.previous_active_ms_.emplace(id, entry.active_ms);
-  }
   charge_.set(0);
-  return state;
-}
-
-void ProducerState::finish_rebuild() {
-  for (auto& [id, entry] : producers_) entry.active_ms = last_active_ms(id, entry);
-  previous_active_ms_.clear();
-  previous_active_ms_.rehash(0);
-}
-
-std::int64_t ProducerState::last_active_ms(kafka::ProducerId producer_id, const ProducerEntry& entry) const {
-  const auto previous = previous_active_ms_.find(producer_id);
-  if (previous == previous_active_ms_.end()) return entry.active_ms;
-  if (is_far_future(entry.active_ms, now_ms_)) return previous->second;
-  return std::max(entry.active_ms, previous->second);
+  return empty_copy();
 }
 
 ProducerVerdict ProducerState::validate(const kafka::RecordBatchView& batch, const LeaderAppend& how) const {
@@ -176,7 +181,7 @@ ProducerVerdict ProducerState::validate(const kafka::RecordBatchView& batch, con
         fmt::format("Expected transactional write from producer {}, which has an ongoing transaction",
                     batch.producer_id()));
   }
-  return {.message = {}, .duplicate = std::nullopt, .is_new_producer = entry == nullptr};
+  return {};
 }
 
 // The first batch of a transaction here, or of its epoch.
@@ -222,11 +227,22 @@ ProducerVerdict ProducerState::validate_marker(const kafka::RecordBatchView& bat
 }
 
 std::optional<AbortedEntry> ProducerState::apply(const kafka::RecordBatchView& batch,
-                                                 std::optional<std::int64_t> now_ms, bool is_new) {
+                                                 std::optional<std::int64_t> now_ms) {
+  if (!now_ms) return replay(batch, now_ms_);
+  now_ms_ = *now_ms;
+  return apply_batch(batch, *now_ms, *now_ms);
+}
+
+std::optional<AbortedEntry> ProducerState::replay(const kafka::RecordBatchView& batch,
+                                                  std::int64_t written_ms) {
+  return apply_batch(batch, batch.max_timestamp(), written_ms);
+}
+
+std::optional<AbortedEntry> ProducerState::apply_batch(const kafka::RecordBatchView& batch,
+                                                       std::int64_t arrived_ms, std::int64_t active_ms) {
   std::optional<AbortedEntry> aborted;
+  if (batch.base_offset() > end_offset_) last_gap_ = batch.base_offset();
   if (batch.has_producer_id()) {
-    const std::int64_t arrived_ms = now_ms.value_or(batch.max_timestamp());
-    const std::int64_t active_ms = is_new ? arrived_ms : batch.max_timestamp();
     if (batch.is_control()) {
       aborted = apply_marker(batch, active_ms);
     } else if (batch.is_transactional() || !has_only_open_transactions_) {
@@ -244,9 +260,8 @@ void ProducerState::apply_data(const kafka::RecordBatchView& batch, std::int64_t
   entry.set_epoch(batch.producer_epoch());
   if (std::exchange(entry.leader_epoch, batch.leader_epoch()) != batch.leader_epoch())
     entry.inherited.assign(entry.batches.begin(), entry.batches.begin() + entry.batch_count);
-  // Sequence numbers wrap around, and a new batch must not be taken for an inherited one.
-  if (!entry.inherited.empty() && batch.last_offset() > entry.inherited.front().last_offset + INT32_MAX / 2)
-    entry.inherited.clear();
+  entry.last_offset = batch.last_offset();
+  drop_distant_batches(entry);
   entry.add({.last_sequence = batch.last_sequence(),
              .offset_delta = batch.last_offset_delta(),
              .last_offset = batch.last_offset(),
@@ -284,6 +299,7 @@ std::optional<AbortedEntry> ProducerState::apply_marker(const kafka::RecordBatch
   entry.set_epoch(batch.producer_epoch());
   entry.transaction_first_offset = Offset{-1};
   entry.coordinator_epoch = marker->coordinator_epoch;
+  entry.last_offset = batch.last_offset();
   entry.last_timestamp = batch.max_timestamp();
   entry.active_ms = active_ms;
   if (has_only_open_transactions_) producers_.erase(batch.producer_id());
@@ -337,65 +353,94 @@ VerificationStart ProducerState::begin_verification(kafka::ProducerId producer_i
   return {.guard = guards_.take(producer_id, epoch, sequence, now_ms)};
 }
 
+// Compaction removes the last batch of a producer that has expired, and can keep an earlier one. A replica
+// that copies such a log would hold an outdated sequence against the producer, so it expires it as Kafka
+// does.
+std::int64_t ProducerState::idle_since_ms(const ProducerEntry& entry) const {
+  return entry.last_offset < last_gap_ ? std::min(entry.active_ms, entry.last_timestamp) : entry.active_ms;
+}
+
 void ProducerState::expire(std::int64_t now_ms) {
+  now_ms_ = now_ms;
   guards_.expire(now_ms);
   std::erase_if(producers_, [&](const auto& item) {
     return item.second.transaction_first_offset < Offset{0} &&
-           now_ms - item.second.last_timestamp >= expiration_ms_;
+           base::saturating_sub(now_ms, idle_since_ms(item.second)) >= expiration_ms_;
   });
   note_removals();
 }
 
 ProducerEntry& ProducerState::find_or_add(kafka::ProducerId producer_id) {
-  if (const auto found = producers_.find(producer_id); found != producers_.end()) return found->second;
-  if (const auto& budget = charge_.budget()) {
-    // Eviction visits every producer, so it waits for growth in proportion to their number.
-    const std::size_t growth = size_after_removals_ / (budget->is_exceeded() ? 8 : 2);
-    if (size() > size_after_removals_ + growth) evict();
-  }
-  charge_.set(size() + 1);
-  return producers_[producer_id];
+  const auto [place, is_new] = producers_.try_emplace(producer_id);
+  if (is_new) charge_.set(size());
+  return place->second;
 }
 
-void ProducerState::fit_budget() {
-  if (charge_.budget() && charge_.budget()->is_exceeded()) evict();
+std::size_t ProducerState::excess() const {
+  // The producers of one eviction are copied in one turn of the reactor.
+  constexpr std::size_t kEvictedMax = 32'768;
+  const auto& budget = charge_.budget();
+  if (!budget || !budget->is_exceeded()) return 0;
+  const std::size_t evictable = size() - std::min(size(), open_.size());
+  return evictable > budget->share_per_log() ? std::min(evictable / 2, kEvictedMax) : 0;
 }
 
-// Removes expired producers or, above the budget, idle ones. Those that wrote earliest in the log go first.
-void ProducerState::evict() {
-  const std::size_t kept = charge_.budget()->kept_per_log();
-  if (size() <= kept) return;
-  const bool is_exceeded = charge_.budget()->is_exceeded();
-  const std::int64_t idle_min_ms =
-      is_exceeded ? std::min(expiration_ms_, ProducerBudget::kLiveMs) : expiration_ms_;
-  struct Candidate {
-    Offset last_offset;
-    kafka::ProducerId id;
-    bool is_expired = false;
-  };
-  std::vector<Candidate> idle;
+std::vector<StoredProducer> ProducerState::oldest(
+    std::size_t count, const std::function<bool(kafka::ProducerId)>& is_pinned) const {
+  std::vector<std::pair<Offset, kafka::ProducerId>> candidates;
+  candidates.reserve(size());
   for (const auto& [id, entry] : producers_) {
-    const std::int64_t active_ms = last_active_ms(id, entry);
-    const std::int64_t idle_ms = base::saturating_sub(now_ms_, active_ms);
-    const bool is_idle = idle_ms >= idle_min_ms || (is_exceeded && is_far_future(active_ms, now_ms_));
-    if (!is_idle || entry.transaction_first_offset >= Offset{0}) continue;
-    idle.push_back({.last_offset = entry.has_batches() ? entry.last_batch().last_offset : kafka::kNoOffset,
-                    .id = id,
-                    .is_expired = idle_ms >= expiration_ms_});
+    if (entry.transaction_first_offset < Offset{0} && !(is_pinned && is_pinned(id)))
+      candidates.emplace_back(entry.last_offset, id);
   }
-  std::size_t count = idle.size() - std::min(idle.size(), kept);
-  // A small excess must not cost all idle producers.
-  if (is_exceeded) count = std::min(count, size() / 4);
-  std::ranges::nth_element(idle, idle.begin() + static_cast<std::ptrdiff_t>(count), {},
-                           [](const Candidate& each) { return std::pair(each.last_offset, each.id); });
-  idle.resize(count);
-  for (const Candidate& each : idle) producers_.erase(each.id);
-  evicted_producers.add(static_cast<std::uint64_t>(std::ranges::count(idle, false, &Candidate::is_expired)));
+  std::vector<kafka::ProducerId> ids(std::min(count, candidates.size()));
+  std::ranges::nth_element(candidates, candidates.begin() + std::ssize(ids));
+  for (std::size_t i = 0; i < ids.size(); ++i) ids[i] = candidates[i].second;
+  return copy_sorted(std::move(ids));
+}
+
+std::vector<StoredProducer> ProducerState::sorted() const {
+  std::vector<kafka::ProducerId> ids;
+  ids.reserve(size());
+  for (const auto& [id, entry] : producers_) ids.push_back(id);
+  return copy_sorted(std::move(ids));
+}
+
+std::vector<StoredProducer> ProducerState::copy_sorted(std::vector<kafka::ProducerId> ids) const {
+  std::ranges::sort(ids);
+  std::vector<StoredProducer> copies;
+  copies.reserve(ids.size());
+  for (const kafka::ProducerId id : ids) {
+    const ProducerEntry& entry = producers_.at(id);
+    copies.push_back({.id = id, .entry = entry});
+    copies.back().entry.active_ms = idle_since_ms(entry);
+  }
+  return copies;
+}
+
+void ProducerState::evict(std::span<const StoredProducer> stored) {
+  const std::size_t before = size();
+  for (const StoredProducer& producer : stored) {
+    const auto found = producers_.find(producer.id);
+    if (found != producers_.end() && found->second.last_offset == producer.entry.last_offset &&
+        found->second.transaction_first_offset < Offset{0})
+      producers_.erase(found);
+  }
+  evicted_producers.add(before - size());
   note_removals();
 }
 
+void ProducerState::restore(const StoredProducer& stored, std::int64_t now_ms) {
+  if (base::saturating_sub(now_ms, stored.entry.active_ms) < expiration_ms_)
+    find_or_add(stored.id).merge(stored.entry);
+}
+
+void ProducerState::mark_restored(kafka::ProducerId producer_id) {
+  if (const auto found = producers_.find(producer_id); found != producers_.end())
+    found->second.is_restored = true;
+}
+
 void ProducerState::note_removals() {
-  size_after_removals_ = size();
   charge_.set(size());
   constexpr std::size_t kBucketsPerProducerMax = 16;
   if (producers_.bucket_count() > kBucketsPerProducerMax * (size() + 1)) producers_.rehash(0);
@@ -409,11 +454,7 @@ const ProducerEntry* ProducerState::find(kafka::ProducerId producer_id) const {
 LastOfProducers ProducerState::last_of_each() const {
   LastOfProducers all;
   all.reserve(producers_.size());
-  for (const auto& [id, entry] : producers_) {
-    LastOfProducer& last = all[id];
-    last.epoch = entry.epoch;
-    if (entry.has_batches()) last.last_data_offset = entry.last_batch().last_offset;
-  }
+  for (const auto& [id, entry] : producers_) all[id] = entry.last();
   return all;
 }
 
@@ -438,6 +479,7 @@ void ProducerState::clear() {
   open_.clear();
   unreplicated_.clear();
   end_offset_ = Offset{0};
+  last_gap_ = Offset{-1};
 }
 
 }  // namespace penstock::storage

@@ -56,6 +56,8 @@ base::Result<> LogState::load() {
     if (log_start == Offset{0} && !options.is_quorum_log) flushed.defer_names();
     log_end = log_start;
   } else {
+    // Recovery after a crash changes the file's modification time.
+    if (!options.is_clean) last_write_ms = written_by_ms(*sealed.all().back(), options.opened_ms);
     TRY(recover_segments());
   }
   local_start = std::max(log_start, first_base());
@@ -302,8 +304,8 @@ base::Result<> LogState::cut_active(std::int64_t file_bytes, const std::string& 
 }
 
 base::Result<> LogState::rebuild_producers(Offset snapshot_max) {
-  TRY_ASSIGN(auto rebuilt,
-             storage::rebuild_producers(view(), snapshots.offsets(), snapshot_max, producers.empty_copy()));
+  TRY_ASSIGN(auto rebuilt, storage::rebuild_producers(view(), snapshots.offsets(), snapshot_max,
+                                                      producers.empty_copy(), last_write_ms));
   take_producers(std::move(rebuilt));
   return {};
 }

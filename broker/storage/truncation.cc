@@ -55,6 +55,7 @@ base::Result<Truncation::Outcome> Truncation::cut() {
 base::Result<> Truncation::write_seed() {
   LogFiles& files = *plan_.files;
   TRY(remove_snapshots());
+  TRY(truncate_producer_files(files, Offset{0}, 0));
   // The old segments must not come back in front of the new one.
   TRY(files.disk.sync_directory(files.directory));
   TRY(plan_.seed->save_epochs.run());

@@ -216,13 +216,16 @@ void AgeChecks::look_at_producers(const Sight& sight) {
         written.offset >= log.log_start_offset().value())
       known.insert(written.producer_id);
   }
+  // A replica counts from when it caught up or recovered, because SimDisk has no modification times. A fault
+  // lasts up to a day, and recovery can replay all that retention had left.
+  const std::int64_t late_ms = AgePlan::kDayMs + AgePlan::kRetentionMs + config.segment_ms;
   const auto not_expired = std::ranges::count_if(writer->producers(), [&](const auto& producer) {
-    return producer.second > night.began_ms - AgePlan::kProducersMs;
+    return producer.second > night.began_ms - AgePlan::kProducersMs - late_ms;
   });
   const std::size_t count = log.producer_count();
   if (count < known.size() || count > static_cast<std::size_t>(not_expired)) {
-    complain(fmt::format("{} producers are known; {} to {} have written within a day", count, known.size(),
-                         not_expired));
+    complain(
+        fmt::format("{} producers are known; {} to {} have not expired", count, known.size(), not_expired));
   }
 }
 

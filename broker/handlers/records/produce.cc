@@ -7,8 +7,6 @@
 
 #include <fmt/format.h>
 
-#include "base/aio/sleep.h"
-#include "base/limit_delay.h"
 #include "base/metrics.h"
 #include "broker/controller/request_bounds.h"
 #include "broker/coordinator/runtime/internal_topics.h"
@@ -109,9 +107,6 @@ class Produce {
     count_errors();
     co_return reply();
   }
-
-  // Returns how long the response is to wait. The client must not time out because of it.
-  base::Duration delay() const { return base::milliseconds(std::min(delay_ms_, request_.timeout_ms / 2)); }
 
  private:
   // Where the outcome of an item goes.
@@ -276,7 +271,6 @@ class Produce {
   }
 
   void fill(const Row& where, const AppendOutcome& outcome) {
-    delay_ms_ = std::max(delay_ms_, outcome.delay_ms);
     if (context_.tally != nullptr) {
       TopicTraffic& traffic = context_.tally->of(where.topic_id);
       traffic.count_produce(outcome.error, where.bytes,
@@ -331,7 +325,6 @@ class Produce {
   replication::ProduceBatch batch_;
   std::vector<Row> rows_;  // One per item of the batch.
   std::vector<replication::FirstBatch> refused_;
-  std::int32_t delay_ms_ = 0;
   bool prompts_refresh_ = false;
   bool has_several_producers_ = false;
 };
@@ -341,13 +334,7 @@ aio::Task<Reply> handle_produce(RequestContext& context, base::ByteSpan body) {
   auto request = kafka::decode<ProduceRequest>(reader, context.api_version);
   if (!request) co_return malformed_reply(context, request.error());
   Produce produce(context, std::move(*request));
-  Reply reply = co_await produce.run();
-  if (const base::Duration delay = produce.delay(); delay > base::Duration::zero()) {
-    // Muting the connection instead would not slow a producer that leaves after its first response.
-    base::count_delay(base::Limit::kProducerIds, delay);
-    (void)co_await aio::sleep_for(context.reactor, delay, context.disconnected);
-  }
-  co_return reply;
+  co_return co_await produce.run();
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ const base::Family producer_ids(
     "Number of producer IDs in memory, summed over the partition replicas on this broker.");
 const base::Family producer_ids_max(
     base::Family::kGauge, "penstock_producer_ids_max", "",
-    "Number of producer IDs above which this broker evicts idle producers and delays new ones.");
+    "Number of producer IDs above which this broker moves producers from memory to disk.");
 
 std::int64_t producer_id_limit(const replication::ReplicationConfig& config, std::size_t memory_bytes) {
   // An ID takes about 250 bytes, so this allows them a sixteenth of the memory.

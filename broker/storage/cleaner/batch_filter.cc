@@ -155,12 +155,16 @@ base::Result<bool> add_keys(const RecordBatchView& batch, CleanedTransactions& t
 BatchFilter::BatchFilter(const OffsetMap& newest, const LastOfProducers& producers, CleaningRules rules)
     : newest_(newest), producers_(producers), rules_(rules) {}
 
+bool is_last_of(const LastOfProducer& producer, const RecordBatchView& batch) {
+  if (producer.last_data_offset) return batch.last_offset() == *producer.last_data_offset;
+  return batch.is_control() && batch.producer_epoch() == producer.epoch;
+}
+
 bool BatchFilter::is_last_of_producer(const RecordBatchView& batch) const {
   if (!batch.has_producer_id()) return false;
   const auto last = producers_.find(batch.producer_id());
-  if (last == producers_.end()) return false;
-  if (last->second.last_data_offset) return batch.last_offset() == *last->second.last_data_offset;
-  return batch.is_control() && batch.producer_epoch() == last->second.epoch;
+  if (last != producers_.end()) return is_last_of(last->second, batch);
+  return rules_.is_last_of_evicted && rules_.is_last_of_evicted(batch);
 }
 
 bool BatchFilter::has_expired(const RecordBatchView& batch) const {
@@ -234,7 +238,6 @@ base::Result<> BatchFilter::filter(const RecordBatchView& batch, base::Bytes& ou
   const bool is_over = is_done && (!batch.is_control() || has_expired(batch));
   const bool is_dropped =
       is_over || (!batch.is_control() && !newest_.may_have_newest(batch.base_offset(), batch.next_offset()));
-  const bool is_kept_empty = is_last_of_producer(batch) || batch.next_offset() == rules_.end;
 
   const kafka::DecompressionScope scope(decompressor_);
   Selection selection;
@@ -244,7 +247,7 @@ base::Result<> BatchFilter::filter(const RecordBatchView& batch, base::Bytes& ou
     TRY_ASSIGN(selection, select(batch, records));
   }
   if (selection.kept == 0) {
-    if (is_kept_empty) write_empty(batch, out);
+    if (batch.next_offset() == rules_.end || is_last_of_producer(batch)) write_empty(batch, out);
     return {};
   }
   const bool has_applied_tombstones = selection.has_tombstones && batch.last_offset() < newest_.end();

@@ -16,6 +16,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -36,7 +37,12 @@ struct CleaningRules {
   Offset end{
       0};  // Nothing from here on is cleaned; the batch before it stays, so that no offset is forgotten.
   std::size_t decompressed_bytes_max = 100 << 20;
+  // Returns whether the batch may be the last one of a producer that is not in memory. It may be null.
+  std::function<bool(const kafka::RecordBatchView&)> is_last_of_evicted{};
 };
+
+// Returns whether a replica needs this batch to learn the producer's last sequence or epoch.
+bool is_last_of(const LastOfProducer& producer, const kafka::RecordBatchView& batch);
 
 // Puts the keys of `batch` into the map. False when the map is full: map.end() is then within the batch.
 // ERRORS: kCorrupt, kUnsupported, kLimitExceeded (the batch unpacks to more).

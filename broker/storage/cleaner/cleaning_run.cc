@@ -41,7 +41,8 @@ CleaningRun::CleaningRun(LogView view, const CleaningPlan& plan, CleaningOptions
               {.now_ms = options_.now_ms,
                .delete_retention_ms = options_.config.compaction.delete_retention_ms,
                .end = plan.end,
-               .decompressed_bytes_max = options_.decompressed_bytes_max}),
+               .decompressed_bytes_max = options_.decompressed_bytes_max,
+               .is_last_of_evicted = [this](const RecordBatchView& batch) { return is_last_of_evicted(batch); }}),
       source_(view_.index_of(plan.from)) {
   filter_.retain_deletions_from(options_.retain_deletions_from);
 }
@@ -55,6 +56,7 @@ CleaningRun::~CleaningRun() {
 
 base::Result<std::optional<CleaningRun::Replacement>> CleaningRun::advance(std::int64_t bytes) {
   close_replaced();
+  if (!evicted_) TRY(open_evicted_producers());
   if (phase_ == Phase::kMap) {
     TRY(read_keys(bytes));
     return std::nullopt;
@@ -72,6 +74,23 @@ void CleaningRun::close_replaced() {
   for (const SegmentPtr& segment : std::exchange(handed_over_, {})) {
     if (segment->files()->is_gone) segment->let_go();
   }
+}
+
+// A producer that was not in memory when the run began is in one of these files by now.
+base::Result<> CleaningRun::open_evicted_producers() {
+  LogFiles& log = *view_.active->log_files();
+  TRY_ASSIGN(const std::vector<ProducerFile> files, list_producer_files(log, options_.now_ms));
+  const base::Result<> opened = evicted_.emplace(log, files).open_all();
+  return opened || opened.error().code() == Errc::kCorrupt ? base::Result<>{} : opened;
+}
+
+// A batch whose producer cannot be looked up keeps its header.
+bool CleaningRun::is_last_of_evicted(const RecordBatchView& batch) {
+  if (std::exchange(looked_up_, batch.producer_id()) != batch.producer_id())
+    found_ = evicted_->find(batch.producer_id());
+  if (!found_) return true;
+  const std::optional<ProducerEntry>& entry = *found_;
+  return entry && is_last_of(entry->last(), batch);
 }
 
 // --- Reading -----------------------------------------------------------------------------------------------

@@ -23,6 +23,7 @@
 #include "broker/storage/cleaner/cleaning_plan.h"
 #include "broker/storage/log_config.h"
 #include "broker/storage/log_view.h"
+#include "broker/storage/producer_files.h"
 #include "broker/storage/segment_writer.h"
 
 namespace penstock::storage {
@@ -96,6 +97,9 @@ class CleaningRun {
   // ever, so where there is retention, what is joined is no further apart than the records of one segment.
   base::Result<bool> is_as_young_as_next() const;
 
+  base::Result<> open_evicted_producers();
+  bool is_last_of_evicted(const kafka::RecordBatchView& batch);
+
   base::Result<> read_keys(std::int64_t bytes);
   void begin_writing();
   base::Result<std::optional<Replacement>> write(std::int64_t bytes);
@@ -120,6 +124,10 @@ class CleaningRun {
   CleanedTransactions transactions_;  // While the map is filled; the filter has its own.
   kafka::Decompressor decompressor_;
   BatchFilter filter_;
+  std::optional<ProducerFileSet> evicted_;
+  // This is the latest lookup, because a producer's batches often follow each other.
+  kafka::ProducerId looked_up_ = kafka::kNoProducerId;
+  base::Result<std::optional<ProducerEntry>> found_;
 
   std::size_t source_ = 0;  // The segment at hand.
   std::shared_ptr<const OpenSegment> open_;

@@ -155,11 +155,12 @@ TEST_P(LogCleanerTest, OfAProducerThatHasExpiredNoBatchStays) {
   host(1, {}, {1}, log_);
   kafka::RecordBatchBuilder builder(
       {.producer_id = kExpired, .producer_epoch = kafka::ProducerEpoch(0), .base_sequence = 0});
-  builder.append(kWallMs - 2 * 86'400'000, base::as_bytes("key-0"), base::as_bytes("of old"));
+  builder.append(kWallMs, base::as_bytes("key-0"), base::as_bytes("of old"));
   ASSERT_TRUE(
       run(manager_->append_and_commit(home_, key_of(0), *builder.build(), seconds(1)), milliseconds(50))
           .is_ok());
   append(0, 60);
+  for (aio::SimReactor* reactor : {&home_, &first_, &second_}) reactor->set_wall_ahead_ms(2 * 86'400'000);
   start();
   scheduler_.run_for(seconds(5));
   ASSERT_TRUE(log(0).cleaned_until().has_value());

@@ -128,7 +128,7 @@ TEST_F(ProducersTest, SequencesWrap) {
 }
 
 TEST_F(ProducersTest, AreForgottenWhenIdle) {
-  send(0);
+  append(*log_, batch({.timestamp = 5, .producer_id = 7}), {.now_ms = 1000});
   log_->expire_producers(1000 + 86'400'000 - 1);
   EXPECT_EQ(log_->producer_count(), 1U);
   log_->expire_producers(1000 + 86'400'000);

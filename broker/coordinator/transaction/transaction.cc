@@ -139,7 +139,10 @@ Step end_by_client(const Transaction& from, Producer producer, bool is_commit, s
     return refuse(ErrorCode::kProducerFenced);
   if (is_repeated) {
     const auto same = is_commit ? TransactionStatus::kCompleteCommit : TransactionStatus::kCompleteAbort;
-    return from.is(same) ? answer_retry(from, fresh, now_ms) : refuse(ErrorCode::kInvalidTxnState);
+    if (from.is(same)) return answer_retry(from, fresh, now_ms);
+    // A client repeats its own decision, so the coordinator has aborted the transaction that this one
+    // commits. Applications recover from being fenced, but not from an invalid state (KAFKA-20785).
+    return refuse(is_commit ? ErrorCode::kProducerFenced : ErrorCode::kInvalidTxnState);
   }
   // A client may abort what it has not begun, since it cannot know whether a partition was added for it.
   if (from.is_idle() && is_commit) return refuse(ErrorCode::kInvalidTxnState);

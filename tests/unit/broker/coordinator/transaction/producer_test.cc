@@ -76,7 +76,8 @@ TEST_F(Producers, EachEndGivesANewEpoch) {
     EXPECT_EQ(error(end(producer, i != 2)), wire(ErrorCode::kConcurrentTransactions));
     write_markers();
     EXPECT_EQ(ended(end(producer, i != 2)), next);  // A retry.
-    EXPECT_EQ(error(end(producer, i == 2)), wire(ErrorCode::kInvalidTxnState));
+    EXPECT_EQ(error(end(producer, i == 2)),
+              wire(i == 2 ? ErrorCode::kProducerFenced : ErrorCode::kInvalidTxnState));
     producer = next;
   }
 }

@@ -128,12 +128,12 @@ TEST_F(Shard, ATransactionEndsAtItsTimeout) {
   }
 }
 
-TEST_F(Shard, WhoIsTooLateHearsThatItsTransactionWasAborted) {
+TEST_F(Shard, ACommitAfterTheTimeoutIsFenced) {
   const Producer producer = started(init());
   add(producer);
   advance(60'000);
   write_markers();
-  EXPECT_EQ(error(end(producer, true)), wire(ErrorCode::kInvalidTxnState));
+  EXPECT_EQ(error(end(producer, true)), wire(ErrorCode::kProducerFenced));
   EXPECT_EQ(ended(end(producer, false)).epoch, producer.epoch + 1);
 }
 

@@ -33,7 +33,7 @@ struct LoadedState {
 
 struct StateSummary {
   Status status{};
-  // The leader epoch is that of the last leader that read the state, or 0 after a reset.
+  // The leader epoch is that of the last leader that read the state, or the partition's at a later reset.
   StateEpochs epochs{};
   std::int64_t start_offset = -1;
 };

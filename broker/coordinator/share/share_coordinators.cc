@@ -22,10 +22,10 @@ base::Gauge share_standby_entries("penstock_share_state_standby_entries",
 }  // namespace
 
 ShareCoordinators::ShareCoordinators(const ShareCoordinatorConfig& config, base::Random& random,
-                                     TopicPartitionCount partition_count)
+                                     LeaderEpochLookup find_leader_epoch)
     : Runtime(kind_, random,
               [this, &config](RecordWriter& writer) {
-                return std::make_unique<ShareShard>(config, writer, topic_partition_count_);
+                return std::make_unique<ShareShard>(config, writer, find_leader_epoch_);
               }),
       kind_{.topic = kShareTopic,
             .entries = "share partitions",
@@ -33,7 +33,7 @@ ShareCoordinators::ShareCoordinators(const ShareCoordinatorConfig& config, base:
             .load_time = &share_load_time,
             .standby_lag = &share_standby_lag,
             .standby_entries = &share_standby_entries},
-      topic_partition_count_(std::move(partition_count)) {}
+      find_leader_epoch_(std::move(find_leader_epoch)) {}
 
 aio::Task<std::vector<ShareStateResult>> ShareCoordinators::execute(
     aio::Reactor& here, std::vector<ShareStateOperation> operations) {

@@ -17,20 +17,20 @@ class ShareCoordinators final : public Runtime<ShareShard> {
  public:
   static constexpr std::size_t kOperationsInFlightMax = 500;
 
-  // `config` and `random` outlive this object. `partition_count` is called on any reactor.
+  // `config` and `random` outlive this object. `find_leader_epoch` is called on any reactor.
   ShareCoordinators(const ShareCoordinatorConfig& config, base::Random& random,
-                    TopicPartitionCount partition_count);
+                    LeaderEpochLookup find_leader_epoch);
 
   // Returns a result for each operation, in their order. Operations of other brokers' shards fail with
   // NOT_COORDINATOR.
   aio::Task<std::vector<ShareStateResult>> execute(aio::Reactor& here,
                                                    std::vector<ShareStateOperation> operations);
-  // Call it when the metadata behind `partition_count` has lost topics.
+  // Call it when the metadata behind `find_leader_epoch` has lost topics.
   aio::Task<> on_topics_deleted(aio::Reactor& here);
 
  private:
   const ShardKind kind_;
-  const TopicPartitionCount topic_partition_count_;
+  const LeaderEpochLookup find_leader_epoch_;
 };
 
 }  // namespace penstock::coordinator

@@ -25,21 +25,20 @@ base::Counter state_prunes(
 }  // namespace
 
 ShareShard::ShareShard(const ShareCoordinatorConfig& config, RecordWriter& writer,
-                       const TopicPartitionCount& partition_count)
+                       const LeaderEpochLookup& find_leader_epoch)
     : config_(config),
       writer_(writer),
-      partition_count_(partition_count),
+      find_leader_epoch_(find_leader_epoch),
       commits_(writer, base::milliseconds(config.write_timeout_ms())),
       table_(config.updates_per_snapshot()) {}
 
 void ShareShard::decide(const Turn& turn, const ShareStateOperation& operation) {
   ShareStateDecision decision = decide_share_state(
-      operation,
-      {.table = table_,
-       .entries_max = config_.entries_max,
-       .is_partition_known = operation.key.partition < partition_count_(operation.key.topic_id).value_or(0),
-       .updates_per_snapshot = config_.updates_per_snapshot(),
-       .wall_ms = turn.now.wall_ms});
+      operation, {.table = table_,
+                  .entries_max = config_.entries_max,
+                  .leader_epoch = find_leader_epoch_(operation.key.topic_id, operation.key.partition),
+                  .updates_per_snapshot = config_.updates_per_snapshot(),
+                  .wall_ms = turn.now.wall_ms});
   if (decision.record) {
     const RecordList encoded = decision.record->encode();
     std::vector<ShareStateRecord> records;
@@ -117,7 +116,7 @@ std::optional<ShareStateRecord> ShareShard::sweep_record(const ShareStateKey& ke
   // State is only written for topics in the coordinator's metadata, and this broker's metadata includes its
   // own election, which follows every write that an earlier coordinator confirmed. Topic IDs are never
   // reused, so this topic was deleted.
-  if (!partition_count_(key.topic_id)) return ShareStateRecord{key, ShareStateRecord::Tombstone{}};
+  if (!find_leader_epoch_(key.topic_id, 0)) return ShareStateRecord{key, ShareStateRecord::Tombstone{}};
   // If no change follows the snapshot, a new one would free nothing. An idle shard therefore stops writing.
   if (entry.base_offset >= table_.last_change_offset()) return std::nullopt;
   // A timestamp in the future, from a coordinator with a wrong clock, must not block pruning.

@@ -28,9 +28,10 @@
 
 namespace penstock::coordinator {
 
-// Returns the number of partitions of a topic in the broker's current metadata, or nullopt if the topic does
+// Returns the leader epoch of a partition in the broker's current metadata, or nullopt if the partition does
 // not exist.
-using TopicPartitionCount = std::function<std::optional<std::int32_t>(const base::Uuid& topic_id)>;
+using LeaderEpochLookup =
+    std::function<std::optional<std::int32_t>(const base::Uuid& topic_id, std::int32_t partition)>;
 
 class ShareShard final : public Shard {
  public:
@@ -44,7 +45,7 @@ class ShareShard final : public Shard {
 
   // All arguments outlive the shard.
   ShareShard(const ShareCoordinatorConfig& config, RecordWriter& writer,
-             const TopicPartitionCount& partition_count);
+             const LeaderEpochLookup& find_leader_epoch);
 
   void decide(const Turn& turn, const ShareStateOperation& operation);
   std::vector<Answer<Response>> take_answers() { return std::exchange(answers_, {}); }
@@ -86,7 +87,7 @@ class ShareShard final : public Shard {
 
   const ShareCoordinatorConfig& config_;
   RecordWriter& writer_;
-  const TopicPartitionCount& partition_count_;
+  const LeaderEpochLookup& find_leader_epoch_;
   CommitQueue commits_;
   ShareStateTable table_;
   kafka::Offset next_offset_{0};  // All records below it have been applied.

@@ -38,7 +38,7 @@ std::optional<ShareStateResult> find_rejection(const ShareStateOperation& operat
     return ShareStateResult{.error = ErrorCode::kFencedLeaderEpoch};
   if (has_state_epoch && entry != nullptr && operation.state_epoch < entry->highest_state_epoch)
     return ShareStateResult{.error = ErrorCode::kFencedStateEpoch};
-  if (!facts.is_partition_known) return ShareStateResult{.error = ErrorCode::kUnknownTopicOrPartition};
+  if (!facts.leader_epoch) return ShareStateResult{.error = ErrorCode::kUnknownTopicOrPartition};
   return std::nullopt;
 }
 
@@ -70,9 +70,14 @@ ShareStateDecision decide_initialize(const ShareStateOperation& operation, const
                                     "Delete unused share groups.",
                                     facts.entries_max)}};
   }
+  // The epoch tells a later leader which records the offset refers to (broker/share/log_loss.h). Kafka stores
+  // 0.
+  const std::int32_t current_epoch =
+      std::max(facts.leader_epoch.value_or(0), entry == nullptr ? 0 : entry->highest_leader_epoch);
   kafka::ShareSnapshotValue snapshot{
       .snapshot_epoch = entry == nullptr ? 0 : next_snapshot_epoch(entry->state),
       .state_epoch = operation.state_epoch,
+      .leader_epoch = operation.start_offset == -1 ? 0 : current_epoch,
       .start_offset = operation.start_offset,
       .delivery_complete_count = operation.start_offset == -1 ? -1 : 0,
       .create_timestamp = facts.wall_ms,
@@ -81,7 +86,7 @@ ShareStateDecision decide_initialize(const ShareStateOperation& operation, const
 }
 
 // A read by a new leader stores its epoch, which fences the writes of the previous leader. An offset reset
-// clears the stored epoch, so the same leader stores it again.
+// can lower the stored epoch, so the same leader stores it again.
 ShareStateDecision decide_read(const ShareStateOperation& operation, const StateEntry& entry,
                                const ShareStateFacts& facts) {
   const kafka::ShareSnapshotValue& state = entry.state;

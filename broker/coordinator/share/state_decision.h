@@ -24,7 +24,8 @@ struct ShareStateDecision {
 struct ShareStateFacts {
   const ShareStateTable& table;
   std::size_t entries_max = 0;
-  bool is_partition_known = false;  // Whether the topic partition is in this broker's metadata.
+  // This is the topic partition's, if that is in this broker's metadata.
+  std::optional<std::int32_t> leader_epoch{};
   std::int32_t updates_per_snapshot = 0;
   std::int64_t wall_ms = 0;
 };

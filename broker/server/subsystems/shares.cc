@@ -98,10 +98,10 @@ aio::Task<kafka::ErrorCode> create_dead_letter_topic(metadata::ControllerApi& co
 void ShareSubsystem::open_coordinator() {
   coordinators_ = std::make_unique<coordinator::ShareCoordinators>(
       config_, node().environment->random(),
-      [this](const base::Uuid& topic_id) -> std::optional<std::int32_t> {
+      [this](const base::Uuid& topic_id, std::int32_t index) -> std::optional<std::int32_t> {
         const auto topic = node().metadata->images().current()->topic(topic_id);
-        if (topic == nullptr) return std::nullopt;
-        return topic->partition_count();
+        const metadata::Partition* partition = topic ? topic->partition(kafka::PartitionId(index)) : nullptr;
+        return partition == nullptr ? std::nullopt : std::optional(partition->leader_epoch);
       });
   state_links_ = replication_.make_links("share-state");
   const base::Duration timeout = base::milliseconds(config_.write_timeout_ms()) + kShareStateCallMargin;

@@ -49,7 +49,7 @@ class UncleanElectionTest(unittest.TestCase):
             wait_until(reaches_end, 60, f"offset {end - 1} is delivered")
         return offsets
 
-    def test_records_are_delivered_after_the_log_has_grown_past_the_start_offset(self):
+    def lose_and_regrow(self):
         self.produce(100)
         self.second.stop()
         wait_isr(self.coordinator, "jobs", {2})
@@ -59,6 +59,15 @@ class UncleanElectionTest(unittest.TestCase):
         self.second.start()
         wait_until(lambda: describe(self.coordinator, "jobs")[0][0] == 3, 60, "the stale replica leads")
         self.produce(600)
+
+    def test_records_are_delivered_after_the_log_has_grown_past_the_start_offset(self):
+        self.lose_and_regrow()
+        self.assertEqual(self.consume(self.second, 700), list(range(100, 700)))
+
+    def test_records_are_delivered_after_the_new_leader_has_restarted(self):
+        self.lose_and_regrow()
+        self.second.stop()
+        self.second.start()
         self.assertEqual(self.consume(self.second, 700), list(range(100, 700)))
 
 

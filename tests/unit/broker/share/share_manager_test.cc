@@ -63,7 +63,7 @@ struct ModelStateService final : coordinator::ShareStateService {
       aio::Reactor&, kafka::InitializeShareGroupStateRequest request) override {
     const auto& partition = request.topics[0].partitions[0];
     stored[partition.partition] = {.start_offset = partition.start_offset};
-    leader_epochs[partition.partition] = 0;
+    leader_epochs[partition.partition] = current_leader_epoch;
     kafka::InitializeShareGroupStateResponse response;
     add_result(response, ErrorCode::kNone);
     co_return response;
@@ -85,6 +85,7 @@ struct ModelStateService final : coordinator::ShareStateService {
 
   std::map<std::int32_t, testing::StoredStateModel> stored;
   std::map<std::int32_t, std::int32_t> leader_epochs;
+  std::int32_t current_leader_epoch = 0;
   std::int32_t state_epoch = 0;
   ErrorCode read_error = ErrorCode::kNone;
   ErrorCode write_error = ErrorCode::kNone;
@@ -176,6 +177,7 @@ class ShareManagerTest : public fixtures::ReplicaManagerTest {
     replication::LocalChanges changes;
     changes.hosted.push_back({fixtures::replica_of({1, 2}, {leader}, epoch, 0, leader), {}});
     changes.hosted.back().replica.is_leader_recovering = is_unclean;
+    states_.current_leader_epoch = epoch;
     run(fixtures::finish(manager_->apply(home_, std::move(changes))));
   }
 
@@ -328,7 +330,6 @@ TEST_P(ShareManagerTest, AStateOfEpochZeroMovesBackOnlyOnceAfterAnUncleanElectio
   acknowledge(a, {2, 7, {kAccept}});
   scheduler_.run_for(seconds(60));
   states_.stored[0] = {.start_offset = 6};
-  states_.leader_epochs[0] = 0;
   EXPECT_EQ(acquire(a), (Acquired{{6, 7, 1}}));
 }
 
@@ -341,14 +342,14 @@ TEST_P(ShareManagerTest, AStateOfEpochZeroMovesBackAfterALaterEpochOfTheSameLead
   EXPECT_EQ(acquire(connect("a")), (Acquired{{2, 7, 1}}));
 }
 
-TEST_P(ShareManagerTest, AnOldEpochFromKafkaOrAnEarlierReleaseIsNotTakenForLogLoss) {
+TEST_P(ShareManagerTest, LostOffsetsAreFoundByALeaderThatDidNotSeeTheUncleanElection) {
   change_leader(1, 1);
   produce({0});
   change_leader(1, 3);
   produce({0, 0, 0});
   states_.stored[0] = {.start_offset = 6};
   states_.leader_epochs[0] = 1;
-  EXPECT_EQ(acquire(connect("a")), (Acquired{{6, 7, 1}}));
+  EXPECT_EQ(acquire(connect("a")), (Acquired{{2, 7, 1}}));
 }
 
 TEST_P(ShareManagerTest, StateBatchesAtLostOffsetsAreDropped) {
@@ -380,7 +381,9 @@ TEST_P(ShareManagerTest, AnOffsetResetIsNotTakenForLogLoss) {
   produce({0});
   change_leader(1, 2);
   produce({0, 0});
+  change_leader(1, 3);
   states_.stored[0] = {.start_offset = 4};
+  states_.leader_epochs[0] = 2;
   EXPECT_EQ(acquire(connect("a")), (Acquired{{4, 5, 1}}));
 }
 

@@ -98,10 +98,22 @@ class ShareCoordinatorsTest : public ::testing::Test {
   MemoryPartition partition;
   MemoryLog* log = nullptr;
   std::map<base::Uuid, std::int32_t> topics{{kOrders, 5000}, {kPayments, 1}};
-  ShareCoordinators coordinators{config, random, [this](const base::Uuid& id) {
-                                   return topics.contains(id) ? std::optional(topics[id]) : std::nullopt;
+  std::int32_t current_leader_epoch = 0;
+  ShareCoordinators coordinators{config, random, [this](const base::Uuid& id, std::int32_t index) {
+                                   const bool exists = topics.contains(id) && index < topics[id];
+                                   return exists ? std::optional(current_leader_epoch) : std::nullopt;
                                  }};
 };
+
+TEST_F(ShareCoordinatorsTest, AnOffsetResetStoresThePartitionsLeaderEpoch) {
+  current_leader_epoch = 4;
+  EXPECT_EQ(initialize(key(), 1, 600), ErrorCode::kNone);
+  lead();
+  EXPECT_EQ(summary().leader_epoch, 4);
+  EXPECT_EQ(read(6).error, ErrorCode::kNone);
+  EXPECT_EQ(initialize(key(), 2, 700), ErrorCode::kNone);
+  EXPECT_EQ(summary().leader_epoch, 6) << "the coordinator's metadata is behind the leader's";
+}
 
 TEST_F(ShareCoordinatorsTest, RejectsInvalidOperationsWithoutWriting) {
   EXPECT_EQ(read().message, "Read operation on uninitialized share partition not allowed.");
@@ -159,7 +171,7 @@ TEST_F(ShareCoordinatorsTest, AReadFencesEarlierLeadersAcrossAFailover) {
 TEST_F(ShareCoordinatorsTest, AReadAfterAResetStoresTheLeaderEpochAgain) {
   initialize();
   read(4);
-  ASSERT_EQ(initialize(key(), 2), ErrorCode::kNone);
+  ASSERT_EQ(initialize(key(), 2, -1), ErrorCode::kNone);
   EXPECT_EQ(summary().leader_epoch, 0);
   read(4);
   EXPECT_EQ(summary().leader_epoch, 4);

@@ -27,10 +27,13 @@ base::Counter dead_letters_written("penstock_share_dlq_records_total",
                                    "Records that share groups wrote to dead-letter topics.");
 base::Counter dead_letters_failed(
     "penstock_share_dlq_failed_records_total",
-    "Records that share groups archived although they could not be written to the dead-letter topic.");
+    "Records whose dead letter failed and is being retried. A record counts again for each minute that it "
+    "waits.");
 
 constexpr base::Duration kDeadLetterDelayMin = base::milliseconds(100);
 constexpr base::Duration kDeadLetterDelayMax = base::seconds(5);
+// A write that keeps failing is logged and counted at this interval.
+constexpr base::Duration kDeadLetterReportInterval = base::seconds(60);
 // A batch is no larger than this even if the topic allows it.
 constexpr std::size_t kDeadLetterBatchBytesMax = 16 << 20;
 
@@ -39,7 +42,6 @@ Status check_dead_letter_topic(const metadata::MetadataImage& image,
   const std::string& name = settings.errors_deadletterqueue_topic_name;
   const std::string& prefix = settings.errors_deadletterqueue_topic_name_prefix;
   const auto invalid = [](std::string why) { return Status{ErrorCode::kInvalidConfig, std::move(why)}; };
-  if (name.empty()) return invalid("the group no longer has errors.deadletterqueue.topic.name");
   if (name.starts_with("__")) return invalid(fmt::format("the name of topic {} starts with __", name));
   if (!name.starts_with(prefix)) {
     return invalid(
@@ -67,6 +69,21 @@ Status failed_step(ErrorCode error, std::string_view step, std::string_view topi
   return {error, fmt::format("{} topic {} failed with {}", step, topic, kafka::error_name(error))};
 }
 
+void report_failed_dead_letters(replication::PartitionSet& set, const SharePartitionId& id,
+                                std::span<const DeadLetterRange> letters, const Status& status) {
+  std::int64_t records = 0;
+  for (const DeadLetterRange& letter : letters) records += letter.last_offset - letter.first_offset + 1;
+  dead_letters_failed.add(static_cast<std::uint64_t>(records));
+  const replication::Partition* partition = set.find(id.key);
+  logger.error(
+      "Failed to write {} records of {} between offsets {} and {} to the dead-letter queue of share group "
+      "{}: "
+      "{}; retrying. The group stops consuming this partition when it reaches "
+      "share.partition.max.record.locks.",
+      records, partition != nullptr ? partition->name() : "a deleted partition", letters.front().first_offset,
+      letters.back().last_offset, id.group_id, status.message);
+}
+
 }  // namespace
 
 aio::Task<std::optional<std::int64_t>> DeadLetterQueue::write(replication::PartitionSet& set,
@@ -74,26 +91,20 @@ aio::Task<std::optional<std::int64_t>> DeadLetterQueue::write(replication::Parti
                                                               std::span<const DeadLetterRange> letters,
                                                               aio::CancelToken cancelled) const {
   aio::Reactor& reactor = set.reactor();
-  const base::MonoTime until = reactor.now() + kRetryMax;
-  Attempt attempt;
+  const base::MonoTime begun = reactor.now();
+  std::optional<base::MonoTime> reported;
   for (aio::Backoff backoff(kDeadLetterDelayMin, kDeadLetterDelayMax);;) {
-    attempt = co_await try_write(set, id, letters);
+    const Attempt attempt = co_await try_write(set, id, letters);
     if (cancelled.is_cancelled()) co_return std::nullopt;
     if (attempt.status.is_ok()) co_return attempt.last_offset;
-    if (!kafka::is_retriable(attempt.status.error) || reactor.now() >= until) break;
+    // A retriable error usually ends with a leader change, so it is reported only if it lasts.
+    if (reactor.now() >= reported.value_or(begun) + kDeadLetterReportInterval ||
+        (!reported && !kafka::is_retriable(attempt.status.error))) {
+      reported = reactor.now();
+      report_failed_dead_letters(set, id, letters, attempt.status);
+    }
     if (!co_await aio::sleep_for(reactor, backoff.next(), cancelled)) co_return std::nullopt;
   }
-  std::int64_t records = 0;
-  for (const DeadLetterRange& letter : letters) records += letter.last_offset - letter.first_offset + 1;
-  dead_letters_failed.add(static_cast<std::uint64_t>(records));
-  const replication::Partition* partition = set.find(id.key);
-  logger.error(
-      "Failed to write {} records of {} between offsets {} and {} to the dead-letter queue of share group "
-      "{}; "
-      "archiving them anyway: {}",
-      records, partition != nullptr ? partition->name() : "a deleted partition", letters.front().first_offset,
-      letters.back().last_offset, id.group_id, attempt.status.message);
-  co_return letters.back().last_offset;
 }
 
 aio::Task<DeadLetterQueue::Attempt> DeadLetterQueue::try_write(
@@ -102,6 +113,13 @@ aio::Task<DeadLetterQueue::Attempt> DeadLetterQueue::try_write(
   aio::Reactor& reactor = set.reactor();
   const metadata::ImagePtr image = parts_.images.current();
   const metadata::GroupSettings settings = metadata::group_settings(parts_.groups, *image, id.group_id);
+  if (settings.errors_deadletterqueue_topic_name.empty()) {
+    logger.warn(
+        "Archiving the records between offsets {} and {} without dead letters, because share group {} no "
+        "longer has errors.deadletterqueue.topic.name",
+        letters.front().first_offset, letters.back().last_offset, id.group_id);
+    co_return Attempt{.last_offset = letters.back().last_offset};
+  }
   if (Status status = check_dead_letter_topic(*image, settings); !status.is_ok())
     co_return Attempt{std::move(status)};
   const std::string& name = settings.errors_deadletterqueue_topic_name;

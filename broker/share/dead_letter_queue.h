@@ -2,9 +2,9 @@
 //
 // Lifetime: it outlives every write, and its parts outlive it.
 // Threads: it has no mutable state. A write runs on the reactor that owns the source partition.
-// Bounds: one write is one record batch. It is retried for kRetryMax.
-// Errors: as in Kafka, records that cannot be written are logged, counted and then archived without a dead
-// letter. Otherwise a misconfigured topic would stop the group.
+// Bounds: one write is one record batch, and the pause between its attempts grows to a few seconds.
+// Errors: a write is repeated until it succeeds or the group no longer has a dead-letter topic. Its records
+// stay in flight meanwhile, so the share partition stops at its limit of record locks.
 // Source: KIP-1191.
 #pragma once
 
@@ -35,8 +35,6 @@ namespace penstock::share {
 
 class DeadLetterQueue {
  public:
-  static constexpr base::Duration kRetryMax = base::seconds(60);
-
   struct Append {
     kafka::NodeId leader;  // It may be this broker.
     std::string topic;

@@ -146,10 +146,10 @@ class ShareFetchTest(penstock.BrokerTest):
         self.configure({"errors.deadletterqueue.topic.name": "dlq.jobs", "errors.deadletterqueue.copy.record.enable": "true"})
         self.assertEqual(acquired(one.fetch((1, 3, [ACCEPT]), (4, 4, [RELEASE]))), [(4, 4, 2)])
         self.assertEqual(one.acknowledge((4, 4, [RELEASE])), "NONE")
-        wait_until(lambda: penstock.metrics(self.broker)["penstock_share_dlq_records_total"] == 1, 20, "a dead letter is written")
+        wait_until(lambda: penstock.metrics(self.broker)["penstock_share_dlq_records_total"] == 2, 20, "both dead letters are written")
         read = {"ReplicaId": -1, "Topics": [{"Topic": "dlq.jobs", "Partitions": [{"PartitionMaxBytes": 10000}]}]}
         letter = only_partition(self.admin.call("Fetch", 12, read))["Records"]
-        for text in (b"poison", b"__dlq.errors.offset\x024", b"Offset delivery count exceeded the threshold."):
+        for text in (b"poison", b"__dlq.errors.offset\x020", b"__dlq.errors.offset\x024", b"Offset delivery count exceeded the threshold."):
             self.assertIn(text, letter)
 
         quota = {"Entity": [{"EntityType": "client-id", "EntityName": None}], "Ops": [{"Key": "consumer_byte_rate", "Value": 500.0}]}

@@ -117,7 +117,7 @@ class ShareManagerTest : public fixtures::ReplicaManagerTest {
   }
   ~ShareManagerTest() override { run(fixtures::finish(shares_->stop(home_))); }
 
-  void publish_dead_letter_topic() {
+  void publish_dead_letter_topic(const std::string& of_group = "dlq.orders") {
     metadata::ImageBuilder builder;
     const base::Uuid id{.most_significant = 1, .least_significant = 2};
     EXPECT_TRUE(builder.replay(kafka::TopicRecord{.name = "orders", .topic_id = key_of(0).topic_id}));
@@ -130,8 +130,7 @@ class ShareManagerTest : public fixtures::ReplicaManagerTest {
     EXPECT_TRUE(builder.replay(partition));
     EXPECT_TRUE(
         builder.replay(kafka::ConfigRecord{2, "dlq.orders", "errors.deadletterqueue.group.enable", "true"}));
-    EXPECT_TRUE(
-        builder.replay(kafka::ConfigRecord{32, "g", "errors.deadletterqueue.topic.name", "dlq.orders"}));
+    EXPECT_TRUE(builder.replay(kafka::ConfigRecord{32, "g", "errors.deadletterqueue.topic.name", of_group}));
     images_.publish(builder.publish());
   }
   aio::Task<ErrorCode> append_dead_letters(aio::Reactor& here, DeadLetterQueue::Append append) {
@@ -569,16 +568,35 @@ TEST_P(ShareManagerTest, ANewLeaderRepeatsADeadLetterWhoseArchivingWasNotStored)
   EXPECT_EQ(states_.stored[0].start_offset, 2);
 }
 
-TEST_P(ShareManagerTest, AnUnavailableDeadLetterTopicBlocksOnlyForALimitedTime) {
+TEST_P(ShareManagerTest, ADeadLetterWaitsForItsTopic) {
   settings_.has_dead_letter_queue = true;
   produce({0});
   Client& a = connect("a");
   acquire(a);
   dead_letter_error_ = ErrorCode::kNotEnoughReplicas;
   acknowledge(a, {0, 1, {kReject}});
-  scheduler_.run_for(DeadLetterQueue::kRetryMax - seconds(1));
-  EXPECT_EQ(states_.stored[0].start_offset, 0);
+  for (const ErrorCode next : {ErrorCode::kTopicAuthorizationFailed, ErrorCode::kNone}) {
+    scheduler_.run_for(seconds(200));
+    EXPECT_EQ(states_.stored[0].start_offset, 0);
+    dead_letter_error_ = next;
+  }
   scheduler_.run_for(seconds(10));
+  EXPECT_EQ(dead_letters_, 2);
+  EXPECT_EQ(states_.stored[0].start_offset, 2);
+}
+
+TEST_P(ShareManagerTest, AWaitingDeadLetterIsArchivedWhenTheGroupGivesUpItsTopic) {
+  settings_.has_dead_letter_queue = true;
+  publish_dead_letter_topic("dlq.missing");
+  produce({0});
+  Client& a = connect("a");
+  acquire(a);
+  acknowledge(a, {0, 1, {kReject}});
+  scheduler_.run_for(seconds(200));
+  EXPECT_EQ(states_.stored[0].start_offset, 0);
+  publish_dead_letter_topic("");
+  scheduler_.run_for(seconds(10));
+  EXPECT_EQ(dead_letters_, 0);
   EXPECT_EQ(states_.stored[0].start_offset, 2);
 }
 

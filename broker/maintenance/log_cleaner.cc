@@ -61,7 +61,51 @@ base::Result<> finish_cleaning(Partition& partition, const CleaningRun& run) {
 
 bool is_candidate(const Partition& partition) {
   const storage::Log& of = partition.log();
-  return of.config().is_compacted && of.segment_count() > 1 && !of.is_poisoned() && !of.is_truncating();
+  return of.config().is_compacted && !of.is_poisoned() && !of.is_truncating();
+}
+
+// Returns the lowest offset that a live follower of this replica has yet to fetch.
+kafka::Offset first_unfetched_offset(const Partition& partition, base::MonoTime now) {
+  const Leader* leader = partition.as_leader();
+  return leader == nullptr ? kafka::Offset{INT64_MAX} : leader->slowest_follower_offset(now);
+}
+
+// Deletions stay while a follower has yet to fetch them, so a cleaning would be in vain until then.
+bool have_deletions_expired(const Partition& partition, CleaningSchedule& schedule, aio::Reactor& reactor) {
+  const storage::Log& log = partition.log();
+  const auto expire_ms = schedule.entry(partition.key(), log, reactor.wall_ms()).deletions_expire_ms;
+  return expire_ms && *expire_ms <= reactor.wall_ms() && log.cleaned_until() &&
+         first_unfetched_offset(partition, reactor.now()) >= *log.cleaned_until();
+}
+
+// The segment's age is measured by the broker's clock. By the timestamps of its records, a log that receives
+// old event times would be rolled at every check.
+aio::Task<> roll_when_due(PartitionSet& set, CleaningSchedule& schedule, PartitionKey key) {
+  aio::Reactor& reactor = set.reactor();
+  Partition* partition = set.find(key);
+  const storage::Log* log = &std::as_const(*partition).log();
+  const storage::LogOffsetMetadata end = log->log_end();
+  if (end.position > 0 && schedule.entry(key, *log, reactor.wall_ms()).active_base != end.segment_base) {
+    const std::int64_t now_ms = reactor.wall_ms();
+    auto stat = [files = log->view().active->log_files(), base = end.segment_base] {
+      return files->disk.modified_ms(files->path(base, ".log")).value_or(0);
+    };
+    const std::int64_t modified_ms = co_await aio::run_blocking(reactor, std::move(stat));
+    partition = set.find(key);
+    if (partition == nullptr || !is_candidate(*partition)) co_return;
+    log = &std::as_const(*partition).log();
+    CleaningSchedule::Entry& entry = schedule.entry(key, *log, now_ms);
+    entry.active_base = end.segment_base;
+    entry.active_since_ms = modified_ms > 0 ? std::min(modified_ms, now_ms) : now_ms;
+  }
+  if (set.is_full() || reactor.wall_ms() < schedule.entry(key, *log, reactor.wall_ms()).roll_ms(*log))
+    co_return;
+  if (const auto rolled = partition->log().roll(reactor.wall_ms()); !rolled) {
+    cleaner_log.warn("Failed to roll the active segment of {}: {}", partition->name(), rolled.error().what());
+    if (partition->log().is_poisoned()) partition->fail(rolled.error());
+    co_return;
+  }
+  set.start_background_work(*partition);
 }
 
 }  // namespace
@@ -115,7 +159,8 @@ aio::Task<> LogCleaner::work(std::size_t worker) {
     }
     at_work_.insert(next->key);
     PartitionSet& set = replicas_.set_of(next->key);
-    const Assignment assignment{.set = set, .key = next->key, .limits = limits_};
+    const Assignment assignment{
+        .set = set, .schedule = schedules_[&set], .key = next->key, .limits = limits_};
     const base::Result<> outcome =
         co_await aio::call_on(home_, set.reactor(), [&] { return clean(assignment); });
     at_work_.erase(next->key);
@@ -141,8 +186,9 @@ aio::Task<> LogCleaner::find_dirty() {
   std::vector<Candidate> found;
   for (std::size_t i = 0; i < replicas_.reactor_count() && !is_stopping_; ++i) {
     PartitionSet& set = replicas_.set(i);
+    CleaningSchedule& schedule = schedules_[&set];
     const auto of_one =
-        co_await aio::call_on(home_, set.reactor(), [this, &set] { return find_dirty_of(set); });
+        co_await aio::call_on(home_, set.reactor(), [&] { return find_dirty_of(set, schedule); });
     found.insert(found.end(), of_one.begin(), of_one.end());
   }
   // A log that is gone, or no longer needs cleaning, is not failing.
@@ -186,39 +232,59 @@ void LogCleaner::count_uncleanable() const {
 
 // --- On the reactor of a log -------------------------------------------------------------------------------
 
-aio::Task<std::vector<LogCleaner::Candidate>> LogCleaner::find_dirty_of(PartitionSet& set) const {
+aio::Task<std::vector<LogCleaner::Candidate>> LogCleaner::find_dirty_of(PartitionSet& set,
+                                                                        CleaningSchedule& schedule) const {
+  std::vector<PartitionKey> keys = schedule.due(
+      set.reactor().wall_ms(), [&set](const PartitionKey& key) { return set.find(key) == nullptr; });
+  for (const PartitionKey& key : set.keys(Sweep::kCleaner)) keys.push_back(key);
+  std::ranges::sort(keys);
+  keys.erase(std::ranges::unique(keys).begin(), keys.end());
   SweepPace pace(set.reactor());
   std::vector<Candidate> found;
-  for (const PartitionKey& key : set.keys(Sweep::kCleaner)) {
+  for (const PartitionKey& key : keys) {
     if (pace.is_turn_over()) co_await pace.yield();
     Partition* partition = set.find(key);
     if (is_stopping_) break;
     if (partition == nullptr) continue;
     if (!is_candidate(*partition)) {
+      if (!std::as_const(*partition).log().config().is_compacted) schedule.remove(key);
       partition->mark_swept(Sweep::kCleaner);
       continue;
     }
-    const storage::Log& stored = std::as_const(*partition).log();
-    const bool is_busy = stored.view().active->log_files()->is_rewritten;
-    const storage::CompactionConfig config = stored.config().compaction;
-    auto facts = [view = stored.view(), until = stored.cleaned_until(), config] {
-      return storage::read_facts(view, until, config);
-    };
-    const auto known =
-        storage::needs_times(config) ? co_await aio::run_blocking(set.reactor(), facts) : facts();
-    if (!known) {
-      found.push_back({.key = key, .is_busy = is_busy});  // clean() meets the error again and reports it.
-      continue;
-    }
-    const storage::CleaningPlan plan = storage::plan_cleaning(*known, config, set.reactor().wall_ms());
-    if (plan.is_due(config)) {
-      found.push_back({.key = key, .dirty_ratio = plan.dirty_ratio(), .is_busy = is_busy});
-    } else if (!storage::needs_times(config)) {
-      // Without a compaction lag, the facts were read in this turn, and only a change can make the log due.
-      partition->mark_swept(Sweep::kCleaner);
-    }
+    co_await roll_when_due(set, schedule, key);
+    if (const auto candidate = co_await inspect(set, schedule, key)) found.push_back(*candidate);
   }
   co_return found;
+}
+
+aio::Task<std::optional<LogCleaner::Candidate>> LogCleaner::inspect(PartitionSet& set,
+                                                                    CleaningSchedule& schedule,
+                                                                    PartitionKey key) const {
+  Partition* partition = set.find(key);
+  if (partition == nullptr || !is_candidate(*partition)) co_return std::nullopt;
+  const storage::Log& stored = std::as_const(*partition).log();
+  CleaningSchedule::Entry& entry = schedule.entry(key, stored, set.reactor().wall_ms());
+  entry.visit_ms = std::min(entry.roll_ms(stored), entry.deletions_expire_ms.value_or(INT64_MAX));
+  // A segment that began during roll_when_due() is not scheduled yet.
+  const bool is_scheduled =
+      stored.log_end().position == 0 || entry.active_base == stored.log_end().segment_base;
+  const bool is_busy = stored.view().active->log_files()->is_rewritten;
+  const bool has_expired = have_deletions_expired(*partition, schedule, set.reactor());
+  const storage::CompactionConfig config = stored.config().compaction;
+  const bool needs_times = storage::needs_times(config) && stored.segment_count() > 1;
+  auto facts = [view = stored.view(), until = stored.cleaned_until(), config] {
+    return storage::read_facts(view, until, config);
+  };
+  auto known = needs_times ? co_await aio::run_blocking(set.reactor(), facts) : facts();
+  // clean() meets the error again and reports it.
+  if (!known) co_return Candidate{.key = key, .is_busy = is_busy};
+  known->have_deletions_expired = has_expired;
+  const storage::CleaningPlan plan = storage::plan_cleaning(*known, config, set.reactor().wall_ms());
+  if (plan.is_due(config))
+    co_return Candidate{.key = key, .dirty_ratio = plan.dirty_ratio(), .is_busy = is_busy};
+  // Without a compaction lag, the facts were read in this turn. Only a change or the schedule makes it due.
+  if (!needs_times && is_scheduled) partition->mark_swept(Sweep::kCleaner);
+  co_return std::nullopt;
 }
 
 aio::Task<base::Result<>> LogCleaner::clean(Assignment assignment) const {
@@ -257,15 +323,17 @@ aio::Task<base::Result<>> LogCleaner::plan_and_clean(const Assignment& assignmen
       .map_bytes_max = assignment.limits.map_bytes_max,
       .map_load_max = assignment.limits.map_load_max,
       .hash_key = hash_key_,
-      .retain_deletions_from = partition.role() == replication::Role::kLeader
-                                   ? partition.as_leader()->slowest_follower_offset(set.reactor().now())
-                                   : kafka::Offset{INT64_MAX},
+      .retain_deletions_from = first_unfetched_offset(partition, set.reactor().now()),
       .free_bytes = hooks_.free_bytes};
   if (set.is_full()) options.headroom_bytes_max = kFullDiskHeadroomBytes;
   const std::uint64_t generation = view.generation;
   // What it holds is let go of where it may block, too.
-  auto begin = [&, until = partition.log().cleaned_until()]() -> base::Result<std::unique_ptr<CleaningRun>> {
-    TRY_ASSIGN(const auto facts, storage::read_facts(view, until, config.compaction));
+  auto begin = [&, until = partition.log().cleaned_until(),
+                has_expired =
+                    have_deletions_expired(partition, assignment.schedule,
+                                           set.reactor())]() -> base::Result<std::unique_ptr<CleaningRun>> {
+    TRY_ASSIGN(auto facts, storage::read_facts(view, until, config.compaction));
+    facts.have_deletions_expired = has_expired;
     const auto plan = storage::plan_cleaning(facts, config.compaction, options.now_ms);
     if (!plan.is_due(config.compaction)) return nullptr;
     return std::make_unique<CleaningRun>(std::move(view), plan, std::move(options));
@@ -321,7 +389,10 @@ aio::Task<base::Result<>> LogCleaner::run_cleaning(const Assignment& assignment,
   }
   Partition* partition = find();
   if (partition == nullptr) co_return gone();
-  co_return finish_cleaning(*partition, run);
+  const base::Result<> finished = finish_cleaning(*partition, run);
+  auto& entry = assignment.schedule.entry(assignment.key, partition->log(), set.reactor().wall_ms());
+  if (finished && !run.shortage()) entry.deletions_expire_ms = run.deletions_expire_ms();
+  co_return finished;
 }
 
 }  // namespace penstock::replication

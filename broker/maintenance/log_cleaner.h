@@ -8,6 +8,9 @@
 // tried again, later and later, at least once a day. The same report is made for a log whose cleaning is
 // interrupted several times in a row. Retention of a log waits for its cleaning, unless the disk is full.
 //
+// A log needs no appends to be cleaned. The cleaner rolls its active segment after segment.ms or
+// max.compaction.lag.ms, and cleans it again when its tombstones have expired.
+//
 // Threads:  its functions on `home`; each log is touched on its own reactor.
 // Lifetime: stop() before the ReplicaManager's.
 #pragma once
@@ -25,6 +28,7 @@
 #include "base/aio/task.h"
 #include "base/keyed_hash.h"
 #include "broker/maintenance/cleaner_config.h"
+#include "broker/maintenance/cleaning_schedule.h"
 #include "broker/replication/replica_manager.h"
 
 namespace penstock::storage {
@@ -68,6 +72,7 @@ class LogCleaner {
   // What one cleaning needs, on the reactor of its log.
   struct Assignment {
     PartitionSet& set;
+    CleaningSchedule& schedule;
     PartitionKey key;
     CleanerLimits limits;
   };
@@ -75,7 +80,9 @@ class LogCleaner {
   aio::Task<> work(std::size_t worker);
   std::optional<Candidate> take_next();
   aio::Task<> find_dirty();
-  aio::Task<std::vector<Candidate>> find_dirty_of(PartitionSet& set) const;
+  aio::Task<std::vector<Candidate>> find_dirty_of(PartitionSet& set, CleaningSchedule& schedule) const;
+  aio::Task<std::optional<Candidate>> inspect(PartitionSet& set, CleaningSchedule& schedule,
+                                              PartitionKey key) const;
   aio::Task<base::Result<>> clean(Assignment assignment) const;
   aio::Task<base::Result<>> plan_and_clean(const Assignment& assignment, Partition& partition) const;
   aio::Task<base::Result<>> run_cleaning(const Assignment& assignment, storage::CleaningRun& run,
@@ -92,6 +99,8 @@ class LogCleaner {
   std::vector<Candidate> due_;      // Found last, the dirtiest at the end.
   std::set<PartitionKey> at_work_;  // Being cleaned.
   std::map<PartitionKey, Failure> failures_;
+  // `home` adds a reactor's schedule, and only that reactor uses it.
+  std::map<const PartitionSet*, CleaningSchedule> schedules_;
   std::set<std::size_t> workers_;
   bool is_started_ = false;
   std::atomic<bool> is_stopping_ = false;

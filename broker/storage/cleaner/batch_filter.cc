@@ -252,7 +252,11 @@ base::Result<> BatchFilter::filter(const RecordBatchView& batch, base::Bytes& ou
   }
   const bool has_applied_tombstones = selection.has_tombstones && batch.last_offset() < newest_.end();
   auto horizon = horizon_of(batch);
-  if (!horizon && (has_applied_tombstones || (is_done && batch.is_control()))) horizon = new_horizon(batch);
+  if (has_applied_tombstones || (is_done && batch.is_control())) {
+    if (!horizon) horizon = new_horizon(batch);
+    if (horizon || rules_.delete_retention_ms <= CompactionConfig::kDeleteRetentionMaxMs)
+      deletions_expire_ms_ = std::max(deletions_expire_ms_, std::optional(horizon.value_or(rules_.now_ms)));
+  }
   if (selection.kept == batch.count() && horizon == batch.delete_horizon_ms()) {
     out.insert(out.end(), batch.bytes().begin(), batch.bytes().end());
     return {};

@@ -29,7 +29,7 @@ double CleaningPlan::dirty_ratio() const {
 }
 
 bool CleaningPlan::is_due(const CompactionConfig& config) const {
-  return dirty_bytes > 0 && (overdue_ms > 0 || dirty_ratio() > config.dirty_ratio_min);
+  return removes_deletions || (dirty_bytes > 0 && (overdue_ms > 0 || dirty_ratio() > config.dirty_ratio_min));
 }
 
 bool needs_times(const CompactionConfig& config) {
@@ -79,6 +79,7 @@ CleaningPlan plan_cleaning(const CleaningFacts& log, const CompactionConfig& con
     plan.segments = i + 1;
     (is_dirty ? plan.dirty_bytes : plan.clean_bytes) += segment.size_bytes;
   }
+  plan.removes_deletions = log.have_deletions_expired && plan.clean_bytes > 0 && log.last_stable >= plan.from;
   plan.end = std::max(plan.end, plan.from);
   if (oldest_dirty_ms != kNever && config.lag_max_ms != kNever)
     plan.overdue_ms = std::max<std::int64_t>(

@@ -31,6 +31,8 @@ struct CleaningFacts {
   Offset last_stable{0};  // At most the high watermark.
   // Where the last cleaning ended; none, or past what there is: all is dirty.
   std::optional<Offset> cleaned_until;
+  // The tombstones and transaction markers of the cleaned part have all reached their delete horizon.
+  bool have_deletions_expired = false;
 };
 
 struct CleaningPlan {
@@ -39,7 +41,8 @@ struct CleaningPlan {
   std::size_t segments = 0;  // So many sealed ones lie before it.
   std::int64_t clean_bytes = 0;
   std::int64_t dirty_bytes = 0;
-  std::int64_t overdue_ms = 0;  // By how much max.compaction.lag.ms is exceeded.
+  std::int64_t overdue_ms = 0;     // By how much max.compaction.lag.ms is exceeded.
+  bool removes_deletions = false;  // It covers the cleaned part, whose deletions have expired.
 
   // The dirty part of what may be cleaned; 0 when there is none.
   double dirty_ratio() const;

@@ -37,14 +37,16 @@ CleaningRun::CleaningRun(LogView view, const CleaningPlan& plan, CleaningOptions
       plan_(plan),
       options_(std::move(options)),
       newest_(plan.from, options_.map_bytes_max, options_.map_load_max, options_.hash_key),
-      filter_(newest_, options_.producers,
-              {.now_ms = options_.now_ms,
-               .delete_retention_ms = options_.config.compaction.delete_retention_ms,
-               .end = plan.end,
-               .decompressed_bytes_max = options_.decompressed_bytes_max,
-               .is_last_of_evicted = [this](const RecordBatchView& batch) { return is_last_of_evicted(batch); }}),
+      filter_(
+          newest_, options_.producers,
+          {.now_ms = options_.now_ms,
+           .delete_retention_ms = options_.config.compaction.delete_retention_ms,
+           .end = plan.end,
+           .decompressed_bytes_max = options_.decompressed_bytes_max,
+           .is_last_of_evicted = [this](const RecordBatchView& batch) { return is_last_of_evicted(batch); }}),
       source_(view_.index_of(plan.from)) {
   filter_.retain_deletions_from(options_.retain_deletions_from);
+  if (plan.dirty_bytes == 0) begin_writing();
 }
 
 CleaningRun::~CleaningRun() {

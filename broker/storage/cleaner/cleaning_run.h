@@ -52,7 +52,7 @@ struct CleaningStats {
 
 class CleaningRun {
  public:
-  // REQUIRES: `plan` is of this view, and has dirty bytes.
+  // REQUIRES: `plan` is of this view, and has segments. Without dirty bytes, only expired deletions go.
   CleaningRun(LogView view, const CleaningPlan& plan, CleaningOptions options);
   ~CleaningRun();  // Removes what was written and not taken. Waits for the disk.
   CleaningRun(const CleaningRun&) = delete;
@@ -75,6 +75,8 @@ class CleaningRun {
   Offset cleaned_until() const;
   // Once done: the kNoSpace error of the first segment that was skipped for lack of disk space, if any.
   const std::optional<base::Error>& shortage() const { return shortage_; }
+  // Once done: see BatchFilter.
+  std::optional<std::int64_t> deletions_expire_ms() const { return filter_.deletions_expire_ms(); }
   const CleaningStats& stats() const { return stats_; }
 
  private:

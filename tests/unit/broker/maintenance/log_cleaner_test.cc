@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "base/metrics.h"
+#include "broker/storage/producer_budget.h"
 #include "kafka/record_batch_builder.h"
 #include "tests/unit/broker/replication/replica_manager_fixture.h"
 
@@ -136,6 +137,46 @@ TEST_P(LogCleanerTest, CleansAQuietLogOnceItsCompactionLagHasPassed) {
   EXPECT_GT(stored.cleaned_until(), Offset{0});
 }
 
+TEST_P(LogCleanerTest, AQuietLogLosesADeletedValueAndLaterItsTombstone) {
+  using Values = std::map<std::string, std::size_t>;
+  log_.segment_ms = 6'000;
+  log_.compaction.delete_retention_ms = 30'000;
+  host(1, {}, {1}, log_);
+  start();
+  put("kept", 10);
+  put("deleted", 300);
+  put("deleted", 0);
+  const storage::Log& stored = log(0);  // Each call of log() counts as a change.
+  scheduler_.run_for(seconds(5));
+  EXPECT_EQ(stored.segment_count(), 1U);
+  scheduler_.run_for(seconds(20));
+  EXPECT_LT(stored.size_bytes(), 300);
+  EXPECT_EQ(newest_values(), (Values{{"kept", 10}, {"deleted", 0}}));
+  scheduler_.run_for(seconds(20));
+  EXPECT_EQ(newest_values(), (Values{{"kept", 10}}));
+  const std::int64_t read = disk_.read_bytes(kDataDirectory);
+  scheduler_.run_for(seconds(100));
+  EXPECT_EQ(disk_.read_bytes(kDataDirectory), read) << "a log without deletions is left alone";
+}
+
+TEST_P(LogCleanerTest, ATombstoneOfAQuietLogExpiresAfterARestart) {
+  log_.segment_ms = 6'000;
+  log_.compaction.delete_retention_ms = 60'000;
+  host(1, {}, {1}, log_);
+  start();
+  put("deleted", 0);
+  scheduler_.run_for(seconds(20));
+  stop();
+  close();
+  open();
+  host(1, {}, {1}, log_);
+  start();
+  scheduler_.run_for(seconds(20));
+  EXPECT_EQ(newest_values().size(), 1U);
+  scheduler_.run_for(seconds(60));
+  EXPECT_EQ(newest_values().size(), 0U);
+}
+
 TEST_P(LogCleanerTest, LeavesALogAloneWhereItIsNotEnabled) {
   CleanerConfig config;
   ASSERT_TRUE(config.load({{"log.cleaner.enable", "false"}}));
@@ -147,6 +188,30 @@ TEST_P(LogCleanerTest, LeavesALogAloneWhereItIsNotEnabled) {
   scheduler_.run_for(seconds(60));
   EXPECT_EQ(log(0).size_bytes(), size);
   EXPECT_EQ(log(0).cleaned_until(), std::nullopt);
+}
+
+TEST_P(LogCleanerTest, TheLastBatchOfAnEvictedProducerKeepsItsHeader) {
+  constexpr std::int64_t kProducers = 60;
+  manager_->producer_budget().set_limit(1);
+  host(1, {}, {1}, log_);
+  for (std::int64_t id = 0; id < kProducers; ++id) {
+    kafka::RecordBatchBuilder builder({.producer_id = kafka::ProducerId(id),
+                                       .producer_epoch = kafka::ProducerEpoch(0),
+                                       .base_sequence = 0});
+    builder.append(kWallMs, base::as_bytes("key-0"), base::as_bytes("superseded"));
+    ASSERT_TRUE(
+        run(manager_->append_and_commit(home_, key_of(0), *builder.build(), seconds(1)), milliseconds(50))
+            .is_ok());
+  }
+  append(0, 20);
+  ASSERT_LT(log(0).producer_count(), 20U);
+  start();
+  scheduler_.run_for(seconds(5));
+  ASSERT_GT(log(0).cleaned_until(), Offset{kProducers});
+  for (Offset offset{0}; offset < Offset{kProducers}; ++offset) {
+    const auto read = log(0).view().read({.from = offset, .is_memory_required = true});
+    EXPECT_EQ(kafka::RecordBatchView::parse_header(read.value().records.bytes)->base_offset(), offset);
+  }
 }
 
 // Expiry looks at producers every ten minutes, and a start knows them all again.

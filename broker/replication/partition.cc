@@ -57,7 +57,6 @@ Offset Partition::readable_end(Isolation isolation) const {
 }
 
 void Partition::become_leader(const LocalReplica& replica, base::MonoTime now) {
-  if (replica.is_leader_recovering) unclean_epoch_ = replica.leader_epoch;
   if (has_failed_ || replica.leader_epoch < replica_.leader_epoch) return;
   // A new topic starts in epoch 0, so a loss that is noted then belongs to a deleted topic of the same name.
   if (replica_.log->is_missing_records() && replica.replicas.size() > 1 &&
@@ -100,7 +99,6 @@ void Partition::refuse_leadership(const LocalReplica& replica) {
 }
 
 void Partition::follow(const LocalReplica& replica) {
-  if (replica.is_leader_recovering) unclean_epoch_ = replica.leader_epoch;
   const bool is_older =
       replica.leader_epoch < replica_.leader_epoch ||
       (replica.leader_epoch == replica_.leader_epoch && replica.partition_epoch < replica_.partition_epoch);

@@ -39,8 +39,6 @@ class Partition {
   const std::string& name() const { return replica_.name; }  // "orders-3"
   kafka::NodeId leader() const { return replica_.leader; }
   kafka::LeaderEpoch leader_epoch() const { return replica_.leader_epoch; }
-  // Returns the latest epoch that this replica saw begin with an unclean election, or kNoLeaderEpoch.
-  kafka::LeaderEpoch unclean_epoch() const { return unclean_epoch_; }
   kafka::PartitionEpoch partition_epoch() const { return replica_.partition_epoch; }
   const PartitionConfig& config() const { return replica_.config; }
   // The non-const overload makes the partition pending for every sweep. See sweep_table.h.
@@ -206,7 +204,6 @@ class Partition {
 
   ReplicaState replica_;
   std::variant<Offline, Follower, Leader> role_{Offline{}};  // The alternatives are in the order of Role.
-  kafka::LeaderEpoch unclean_epoch_ = kafka::kNoLeaderEpoch;
   const LeaderLease* lease_ = nullptr;
   bool has_failed_ = false;
   std::function<void(const base::Error&)> failure_listener_;

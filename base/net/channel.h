@@ -40,6 +40,8 @@ class Channel {
   virtual void shut_down_writes() {}
   // Sends a TCP reset, and discards unsent bytes. Call close() next.
   virtual void abort() {}
+  // Sets whether this connection stays when its listener disconnects all clients but the spared ones.
+  virtual void set_spared(bool /*is_spared*/) {}
   // Prepares the channel to move to another reactor, and drops its pending waits. Returns false, and changes
   // nothing, if it cannot move now. After true, only attach() or the destructor may be called, on any thread.
   virtual bool detach() { return false; }

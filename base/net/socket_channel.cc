@@ -60,6 +60,10 @@ SocketChannel::SocketChannel(tcp::socket socket, std::shared_ptr<SocketRegistry>
 
 SocketChannel::~SocketChannel() { unregister(); }
 
+void SocketChannel::set_spared(bool is_spared) {
+  if (registry_) registry_->set_spared(socket_.descriptor(), is_spared);
+}
+
 void SocketChannel::unregister() {
   if (const auto registry = std::exchange(registry_, nullptr)) registry->remove(socket_.descriptor());
 }

@@ -20,7 +20,12 @@ void reset_connection(int descriptor) {
 
 void SocketRegistry::add(int descriptor) {
   const std::lock_guard lock(mutex_);
-  connections_.insert(descriptor);
+  connections_[descriptor] = false;
+}
+
+void SocketRegistry::set_spared(int descriptor, bool is_spared) {
+  const std::lock_guard lock(mutex_);
+  connections_[descriptor] = is_spared;
 }
 
 void SocketRegistry::remove(int descriptor) {
@@ -33,9 +38,11 @@ void SocketRegistry::set_listener(int descriptor) {
   listener_ = descriptor;
 }
 
-void SocketRegistry::disconnect_all() {
+void SocketRegistry::disconnect_all(bool keeps_spared) {
   const std::lock_guard lock(mutex_);
-  for (const int descriptor : connections_) reset_connection(descriptor);
+  for (const auto& [descriptor, is_spared] : connections_) {
+    if (!is_spared || !keeps_spared) reset_connection(descriptor);
+  }
   for (int i = 0; i < kBacklogClosedMax && listener_ >= 0; ++i) {
     const int waiting = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
     if (waiting < 0) break;

@@ -5,7 +5,7 @@
 #pragma once
 
 #include <mutex>
-#include <unordered_set>
+#include <unordered_map>
 
 namespace penstock::net {
 
@@ -16,16 +16,17 @@ void reset_connection(int descriptor);
 class SocketRegistry {
  public:
   void add(int descriptor);
+  void set_spared(int descriptor, bool is_spared);
   void remove(int descriptor);
   // The listening socket must be non-blocking. -1 means that there is none.
   void set_listener(int descriptor);
 
   // Ends every connection, including those in the listener's backlog. Their owners still close them.
-  void disconnect_all();
+  void disconnect_all(bool keeps_spared);
 
  private:
   std::mutex mutex_;
-  std::unordered_set<int> connections_;
+  std::unordered_map<int, bool> connections_;  // The value says whether the socket is spared.
   int listener_ = -1;
 };
 

@@ -120,7 +120,7 @@ class Controller {
   // there is more to do.
   bool move(const Movement& movement, const Concerns& concerns, Records& records, std::size_t most);
   // False: it is in some ISRs yet, and not fenced.
-  bool fence(const BrokerRegistration& broker, Records& records, std::size_t most);
+  bool fence(const BrokerRegistration& broker, Records& records, std::size_t most, bool has_crashed = false);
   void unfence(const BrokerRegistration& broker, Records& records);
   // False: go_on_leaving() does the rest.
   bool leave(kafka::NodeId broker, Leaving leaving, const At& at, Records& records);
@@ -140,11 +140,12 @@ class Controller {
   bool may_replace(const BrokerRegistration& existing, const kafka::BrokerRegistrationRequest& request,
                    base::MonoTime now) const;
   // `since`: as in Failover. False: as fence(); to be called again when the records are replayed.
-  bool fence_lost(const BrokerRegistration& broker, base::MonoTime since, DueWork& work);
+  bool fence_lost(const BrokerRegistration& broker, base::MonoTime since, DueWork& work,
+                  bool has_crashed = false);
   std::optional<std::string> why_not_spared(kafka::NodeId broker) const;
   bool is_whole_cluster_stopping() const;
   bool must_wait_to_stop(const BrokerRegistration& broker, base::MonoTime now);
-  bool awaits_handovers(kafka::NodeId broker);
+  bool awaits_handovers(kafka::NodeId broker, bool only_marked);
   bool must_stop_last(kafka::NodeId broker, base::MonoTime now) const;
 
   const ControllerOptions options_;

@@ -39,17 +39,20 @@ bool Controller::move(const Movement& movement, const Concerns& concerns, Record
   });
 }
 
-bool Controller::fence(const BrokerRegistration& broker, Records& records, std::size_t most) {
+bool Controller::fence(const BrokerRegistration& broker, Records& records, std::size_t most,
+                       bool has_crashed) {
   const auto concerns = [&](const Partition& p) { return p.is_in_isr(broker.id); };
-  if (!move({.leaving = broker.id.value()}, concerns, records, most)) return false;
+  if (!move({.leaving = broker.id.value(), .has_crashed = has_crashed}, concerns, records, most))
+    return false;
   auto change = change_of(broker);
   change.fenced = kFence;
   records.emplace_back(change);
   return true;
 }
 
-bool Controller::fence_lost(const BrokerRegistration& broker, base::MonoTime since, DueWork& work) {
-  const bool is_fenced = fence(broker, work.records, options_.moves_per_turn);
+bool Controller::fence_lost(const BrokerRegistration& broker, base::MonoTime since, DueWork& work,
+                            bool has_crashed) {
+  const bool is_fenced = fence(broker, work.records, options_.moves_per_turn, has_crashed);
   const bool has_moved = half_moved_ == broker.id || std::ranges::any_of(work.records, moves_leader);
   if (!is_fenced) {
     if (has_moved) half_moved_ = broker.id;

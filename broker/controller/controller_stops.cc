@@ -39,25 +39,26 @@ bool Controller::must_wait_to_stop(const BrokerRegistration& broker, base::MonoT
   if (must_stop_last(broker.id, now)) return true;
   if (broker.in_controlled_shutdown || heartbeats_.is_shutting_down(broker.id)) return false;
   const bool is_granted = reserve_stop(broker.id, {}, now).is_granted;
-  // Nobody is served by waiting where all go.
-  if (is_whole_cluster_stopping()) return false;
-  if (!is_granted && now < since + options_.stop_wait_max) return true;
-  if (!awaits_handovers(broker.id)) return false;
+  // If all brokers stop, waiting serves no client. It only keeps the records of marked partitions.
+  const bool do_all_stop = is_whole_cluster_stopping();
+  if (!do_all_stop && !is_granted && now < since + options_.stop_wait_max) return true;
+  if (!awaits_handovers(broker.id, /*only_marked=*/do_all_stop)) return false;
   if (now < since + health::kShutdownHandoverTimeout) return true;
   log.warn("Leader handover from broker {} timed out during its shutdown; acks=1 records may be lost",
            broker.id);
   return false;
 }
 
-bool Controller::awaits_handovers(kafka::NodeId broker) {
-  if (!demotions_.can_hand_over(image(), broker)) return false;
+bool Controller::awaits_handovers(kafka::NodeId broker, bool only_marked) {
   bool is_deferred = false;
   image().for_each_topic([&](const Topic& topic) {
     for (std::int32_t i = 0; i < topic.partition_count(); ++i) {
       const Partition* partition = topic.partition(kafka::PartitionId(i));
       if (partition == nullptr || partition->leader != broker.value()) continue;
-      is_deferred |= handovers_.defers_shutdown(
-          view().start_change(topic, {}, i, *partition, {.leaving = broker.value()}));
+      const PartitionChange change =
+          view().start_change(topic, {}, i, *partition, {.leaving = broker.value()});
+      if (only_marked && !demotions_.may_be_marked(image(), broker.value(), change)) continue;
+      if (demotions_.must_hand_over(image(), change)) is_deferred |= handovers_.defers_shutdown(change);
     }
   });
   return is_deferred;
@@ -96,7 +97,7 @@ DueWork Controller::fence_proved(base::MonoTime now) {
   const auto due = fast_fence_.due(image(), now);
   if (!due) return work;
   const BrokerRegistration* broker = image().broker(due->broker);
-  if (!fence_lost(*broker, due->since, work)) return work;
+  if (!fence_lost(*broker, due->since, work, /*has_crashed=*/true)) return work;
   fast_fence_.note(*broker, now);
   work.reason = fmt::format(
       "Fencing broker {} without waiting for its session to time out, because its listener now refuses "

@@ -35,10 +35,17 @@ bool DemotionPlanner::is_hung(kafka::NodeId broker, base::MonoTime now) const {
   return demotions_.is_unresponsive(broker) && reports_.stall_of(broker, now) >= health::kReportedWaitMin;
 }
 
-bool DemotionPlanner::can_hand_over(const MetadataImage& image, kafka::NodeId leader) const {
-  const BrokerRegistration* broker = image.broker(leader);
+bool DemotionPlanner::must_hand_over(const MetadataImage& image, const PartitionChange& change) const {
+  const BrokerRegistration* broker = image.broker(kafka::NodeId(change.partition.leader));
   return broker != nullptr && broker->is_active() && reports_.supports_handover(*broker) &&
-         !demotions_.cannot_serve(leader);
+         (!demotions_.cannot_serve(broker->id) || may_be_marked(image, change.partition.leader, change));
+}
+
+bool DemotionPlanner::may_be_marked(const MetadataImage& image, std::int32_t leader,
+                                    const PartitionChange& change) const {
+  const BrokerRegistration* broker = image.broker(kafka::NodeId(leader));
+  return broker != nullptr &&
+         reports_.marks().may_be_marked(*broker, change.topic_id, change.partition_index, change.partition);
 }
 
 DueWork DemotionPlanner::plan(const ControllerView& view, const BrokerHeartbeats& heartbeats, const At& at) {

@@ -33,7 +33,12 @@ class DemotionPlanner {
   bool take_restored() { return std::exchange(has_restored_, false); }
   // Returns whether the broker must stay fenced although it sends heartbeats.
   bool is_hung(kafka::NodeId broker, base::MonoTime now) const;
-  bool can_hand_over(const MetadataImage& image, kafka::NodeId leader) const;
+  // Returns whether the partition keeps its leader until that has handed over. A leader that is silent or
+  // blocked keeps only its marked partitions.
+  bool must_hand_over(const MetadataImage& image, const PartitionChange& change) const;
+  // Returns whether `leader` may have records of the partition that no other replica has, although no
+  // producer waits for them.
+  bool may_be_marked(const MetadataImage& image, std::int32_t leader, const PartitionChange& change) const;
 
  private:
   DueWork store_and_relieve(const ControllerView& view, const Demotions::Changes& changes, const At& at);

@@ -43,7 +43,7 @@ class Demotions {
   const health::BrokerIds& on_probation() const { return on_probation_; }
   // Returns whether a demoted broker is silent, or has been blocked for a whole session timeout.
   bool is_unresponsive(kafka::NodeId broker) const { return unresponsive_.contains(broker); }
-  // Returns whether a demoted broker is silent or blocked, and so is replaced without a handover.
+  // Returns whether a demoted broker is silent or blocked, and so cannot hand over.
   bool cannot_serve(kafka::NodeId broker) const {
     return is_unresponsive(broker) || blocked_.contains(broker);
   }

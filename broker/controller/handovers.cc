@@ -49,17 +49,18 @@ bool Handovers::defers_shutdown(const PartitionChange& change) {
   return is_deferred;
 }
 
-void Handovers::prefer_ready(PartitionChange& change) const {
+bool Handovers::prefer_ready(PartitionChange& change) const {
   const auto moves = by_leader_.find(kafka::NodeId(change.partition.leader));
-  if (moves == by_leader_.end()) return;
+  if (moves == by_leader_.end()) return false;
   Ids ready = possible_successors(change);
   std::erase_if(ready, [&](std::int32_t id) {
     const auto found =
         moves->second.find({change.topic_id, change.partition_index, change.partition.leader_epoch, id});
     return found == moves->second.end() || !found->second.ready_at;
   });
-  if (!ready.empty())
-    change.may_lead = [ready = std::move(ready)](std::int32_t id) { return contains(ready, id); };
+  if (ready.empty()) return false;
+  change.may_lead = [ready = std::move(ready)](std::int32_t id) { return contains(ready, id); };
+  return true;
 }
 
 void Handovers::record(const health::Report& report, base::MonoTime now) {

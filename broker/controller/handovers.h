@@ -31,8 +31,8 @@ class Handovers {
   bool defers(const PartitionChange& change, std::int32_t successor);
   // Does the same for a leader that is shutting down, for which any successor suffices.
   bool defers_shutdown(const PartitionChange& change);
-  // If any replica is ready to take over, this keeps the others from being elected.
-  void prefer_ready(PartitionChange& change) const;
+  // If any replica is ready to take over, this keeps the others from being elected and returns true.
+  bool prefer_ready(PartitionChange& change) const;
   // Returns how often defers() has returned true. Compare it before and after a decision.
   std::uint64_t deferrals() const { return deferrals_; }
   bool is_empty() const { return by_leader_.empty(); }

@@ -117,6 +117,10 @@ class Builder {
   }
 
   std::int32_t choose_leader() {
+    if (const auto last = change_.awaited_leader; last && change_.isr.empty() && contains(elr_, *last)) {
+      if (change_.may_lead(*last)) return *last;
+      if (change_.defers_unclean_election) return kNoLeader;
+    }
     if (change_.rests) {
       if (const auto awake = choose([&](auto id) { return is_clean_candidate(id) && !change_.rests(id); }))
         return *awake;

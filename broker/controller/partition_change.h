@@ -60,6 +60,9 @@ struct PartitionChange {
   // If this is set, a partition with several replicas stays offline until UncleanRecovery has compared their
   // logs.
   bool defers_unclean_election = false;
+  // This replica led last, and may have records of acks=1 or acks=0 that the other eligible leader replicas
+  // lack. It is preferred to them, and with `defers_unclean_election` they wait for it.
+  std::optional<std::int32_t> awaited_leader{};
   // This receives the replica that Kafka would elect uncleanly, and returns the one to elect, or kNoLeader.
   std::function<std::int32_t(std::int32_t)> revise_unclean_leader{};
   // If this is set, the leader stays until it has handed over. The rest of the change is made if it can be.

@@ -8,6 +8,8 @@
 
 #include <fmt/format.h>
 
+#include "broker/metadata/broker_ids.h"
+
 namespace penstock::metadata {
 
 namespace {
@@ -63,6 +65,26 @@ std::int32_t most_complete(const Partition& partition, std::vector<ReportedLog> 
   };
   // A log that retention has emptied has no epoch to compare, but every offset before its end was committed.
   return std::get<std::int32_t>(std::max(best_of(true), best_of(false)));
+}
+
+std::string describe_elections(std::size_t unclean, std::size_t timed_out, std::size_t abandoned) {
+  std::string text;
+  if (unclean > 0)
+    text = fmt::format(
+        "Running unclean leader election for {} offline partitions, choosing the most complete log among the "
+        "available replicas; committed records may be lost",
+        unclean);
+  if (timed_out > 0)
+    text += fmt::format(
+        ". For {} of them, a replica did not report its log in time (penstock.unclean.recovery.timeout.ms)",
+        timed_out);
+  if (abandoned > 0)
+    text += fmt::format(
+        "{}Electing eligible leader replicas for {} offline partitions, because their last leaders did not "
+        "return in time "
+        "(penstock.unclean.recovery.timeout.ms); acks=1 records may be lost",
+        text.empty() ? "" : ". ", abandoned);
+  return text;
 }
 
 }  // namespace
@@ -192,6 +214,22 @@ base::Duration UncleanRecovery::wait_max(const ControllerView& view, const Parti
   return wait;
 }
 
+std::optional<base::MonoTime> UncleanRecovery::last_leader_deadline(const ControllerView& view,
+                                                                    const PartitionChange& change,
+                                                                    Offline& offline, base::MonoTime now) {
+  const base::MonoTime since = std::exchange(offline.awaiting_since, std::nullopt).value_or(now);
+  const std::vector<std::int32_t>& elr = change.partition.elr;
+  if (!change.awaited_leader || !contains(elr, *change.awaited_leader) ||
+      change.may_lead(*change.awaited_leader) || std::ranges::none_of(elr, change.may_lead))
+    return std::nullopt;
+  offline.awaiting_since = since;
+  const base::Duration timeout = view.options.unclean_recovery_timeout;
+  const auto starting = offline.starting_at.find(*change.awaited_leader);
+  const base::MonoTime from =
+      starting == offline.starting_at.end() ? since : std::max(since, starting->second);
+  return std::min(from + timeout, since + kStartingBrokerWaitFactor * timeout);
+}
+
 DueWork UncleanRecovery::plan(const ControllerView& view, const BrokerHeartbeats& heartbeats,
                               base::MonoTime now) {
   if (now < next_deadline()) return {};
@@ -201,6 +239,7 @@ DueWork UncleanRecovery::plan(const ControllerView& view, const BrokerHeartbeats
   }
   DueWork work;
   std::size_t timed_out = 0;
+  std::size_t abandoned = 0;
   const TopicRules defaults = view.rules_of("");
   auto entry = cursor_ ? offline_.lower_bound(*cursor_) : offline_.begin();
   for (std::size_t left = view.options.moves_per_turn; left > 0 && entry != offline_.end(); --left) {
@@ -216,6 +255,11 @@ DueWork UncleanRecovery::plan(const ControllerView& view, const BrokerHeartbeats
       if (!view.is_active(id) && heartbeats.has_session(kafka::NodeId(id), now))
         offline.starting_at[id] = now;
     }
+    const std::optional<base::MonoTime> deadline = last_leader_deadline(view, change, offline, now);
+    if (now < deadline) {
+      next_sweep_at_ = std::min(next_sweep_at_, now + kRecoverySweepInterval);
+      continue;
+    }
     const base::MonoTime since = std::exchange(offline.electable_since, std::nullopt).value_or(now);
     const base::Duration wait = wait_max(view, change, offline, since);
     const bool is_unclean_allowed = change.election == Election::kUnclean;
@@ -229,19 +273,13 @@ DueWork UncleanRecovery::plan(const ControllerView& view, const BrokerHeartbeats
       return now - since < wait ? kNoLeader : best_replica(view, key, candidate);
     };
     auto record = build_change(std::move(change));
-    if (!record || record->leader < 0 || !offline.electable_since) continue;
-    if (wait > base::Duration::zero()) ++timed_out;
+    if (!record || record->leader < 0 || !(offline.electable_since || deadline)) continue;
+    if (deadline) ++abandoned;
+    if (!deadline && wait > base::Duration::zero()) ++timed_out;
     work.records.emplace_back(std::move(*record));
   }
   cursor_ = entry == offline_.end() ? std::nullopt : std::optional(entry->first);
-  work.reason = fmt::format(
-      "Running unclean leader election for {} offline partitions, choosing the most complete log among the "
-      "available replicas; committed records may be lost",
-      work.records.size());
-  if (timed_out > 0)
-    work.reason += fmt::format(
-        ". For {} of them, a replica did not report its log in time (penstock.unclean.recovery.timeout.ms)",
-        timed_out);
+  work.reason = describe_elections(work.records.size() - abandoned, timed_out, abandoned);
   return work;
 }
 

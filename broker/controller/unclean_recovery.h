@@ -1,5 +1,6 @@
 // Elects the replica with the most complete log when no replica is known to have every committed record.
-// docs/adr/0037-unclean-recovery.md has the rules.
+// docs/adr/0037-unclean-recovery.md has the rules. It also ends the wait for a last leader that does not
+// return.
 //
 // Threads: It belongs to the control reactor of the active controller.
 // Bounds: It has one entry for each replica of an offline partition. A call of plan() examines at most
@@ -48,6 +49,8 @@ class UncleanRecovery {
   struct Offline {
     std::map<std::int32_t, Report> reports;
     std::optional<base::MonoTime> electable_since;
+    std::optional<base::MonoTime>
+        awaiting_since;  // Since then, only the wait for the last leader is in the way.
     std::map<std::int32_t, base::MonoTime> starting_at;  // When each broker was last seen starting.
   };
 
@@ -62,6 +65,11 @@ class UncleanRecovery {
   // yet.
   static base::Duration wait_max(const ControllerView& view, const PartitionChange& change,
                                  const Offline& offline, base::MonoTime since);
+
+  // Returns until when the other eligible leader replicas wait for the last leader, or nullopt if none does.
+  static std::optional<base::MonoTime> last_leader_deadline(const ControllerView& view,
+                                                            const PartitionChange& change, Offline& offline,
+                                                            base::MonoTime now);
 
   std::map<Key, Offline> offline_;
   bool is_changed_ = false;    // Another sweep over the offline partitions is due.

@@ -61,9 +61,10 @@ struct RequestContext {
   bool is_from_envelope = false;
   // ApiVersions sets this, and it is kept for the connection's later requests.
   kafka::ClientSoftware software = kafka::ClientSoftware::kOther;
-  base::MonoTime* refresh_prompted_at = nullptr;  // It belongs to the connection. See RefreshPrompts.
-  TopicTally* tally = nullptr;                    // Of this reactor; null: nothing is counted.
-  RequestTrace* trace = nullptr;                  // Null unless the request log may want it.
+  base::MonoTime* refresh_prompted_at = nullptr;          // It belongs to the connection. See RefreshPrompts.
+  std::optional<base::MonoTime>* spared_until = nullptr;  // See net::Session.
+  TopicTally* tally = nullptr;                            // Of this reactor; null: nothing is counted.
+  RequestTrace* trace = nullptr;                          // Null unless the request log may want it.
   // Set by Produce and Fetch if one reactor owns all their partitions. The connection may move there.
   std::optional<std::size_t> partition_lane{};
   bool is_timed = false;  // A request_percentage quota counts the work that is done before the first wait.

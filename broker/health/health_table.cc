@@ -56,7 +56,9 @@ bool HealthTable::record(const Report& report, const metadata::MetadataImage& im
     if (other_heard_at_ && now - *other_heard_at_ > kOwnPauseMin) cut_off_at_ = now;
     other_heard_at_ = now;
   }
+  marks_.record(report, image);
   node.report = report;
+  node.report.marks = {};
   node.heard_at = now;
   node.stalls.add(base::milliseconds(report.reactor_stall_ms), now);
   node.disk_waits.add(base::milliseconds(report.disk_wait_ms), now);
@@ -110,7 +112,9 @@ std::vector<BrokerWait> HealthTable::silent_brokers(const metadata::MetadataImag
   for (const auto& [id, broker] : image.brokers()) {
     const base::Duration silence = silence_of(id, now);
     if (broker->is_active() && has_reported(*broker) && silence >= kReportedWaitMin)
-      silent.push_back({.broker_id = id.value(), .ms = to_ms(silence)});
+      silent.push_back({.broker_id = id.value(),
+                        .ms = to_ms(silence),
+                        .marks_version = marks_.versions_of(*broker).newest});
   }
   return silent;
 }

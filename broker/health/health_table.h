@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "broker/health/demotion.h"
 #include "broker/health/limits.h"
+#include "broker/health/mark_table.h"
 #include "broker/health/recent_values.h"
 #include "broker/health/report.h"
 #include "broker/metadata/image.h"
@@ -25,6 +26,8 @@ class HealthTable {
 
   // Returns false, and ignores the report, unless it comes from the registered incarnation of a node.
   bool record(const Report& report, const metadata::MetadataImage& image, base::MonoTime now);
+
+  const MarkTable& marks() const { return marks_; }
 
   // Returns the active brokers whose reports have stopped, for this voter's own report.
   std::vector<BrokerWait> silent_brokers(const metadata::MetadataImage& image, base::MonoTime now) const;
@@ -73,6 +76,7 @@ class HealthTable {
 
   const kafka::NodeId self_;
   std::map<kafka::NodeId, Node> nodes_;
+  MarkTable marks_;
   std::optional<base::MonoTime> recorded_at_;
   base::MonoTime listening_since_{};
   std::optional<base::MonoTime> other_heard_at_;  // A report from another node last arrived then.

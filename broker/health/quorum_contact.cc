@@ -27,7 +27,8 @@ void QuorumContact::on_response(const kafka::Endpoint& voter, base::MonoTime sen
   if (found == voters_.end()) return;
   found->second.is_refusing = false;
   if (metadata_offset <= applied_) {
-    found->second = {.confirmed_at = sent_at};
+    found->second.confirmed_at = sent_at;
+    found->second.unapplied.reset();
   } else if (!found->second.unapplied) {
     found->second.unapplied = {sent_at, metadata_offset};
   }
@@ -36,20 +37,35 @@ void QuorumContact::on_response(const kafka::Endpoint& voter, base::MonoTime sen
 
 void QuorumContact::on_ignored(const kafka::Endpoint& voter) {
   on_response(voter, base::MonoTime::max(), kafka::kNoOffset, base::MonoTime::max());
+  on_marks(voter, INT64_MAX);
+}
+
+void QuorumContact::on_marks(const kafka::Endpoint& voter, std::int64_t version) {
+  if (const auto found = voters_.find(voter); found != voters_.end()) found->second.marks_version = version;
 }
 
 void QuorumContact::on_failure(const kafka::Endpoint& voter, bool is_refused) {
   if (const auto found = voters_.find(voter); found != voters_.end()) found->second.is_refusing = is_refused;
 }
 
+template <typename Value>
+Value QuorumContact::of_majority(Value Voter::* field) const {
+  std::vector<Value> values;
+  values.reserve(voters_.size());
+  for (const auto& [endpoint, voter] : voters_) values.push_back(voter.*field);
+  std::ranges::sort(values);
+  return values[values.size() - needed_];
+}
+
+std::int64_t QuorumContact::confirmed_marks() const {
+  if (needed_ == 0) return INT64_MAX;
+  return needed_ > voters_.size() ? -1 : of_majority(&Voter::marks_version);
+}
+
 base::MonoTime QuorumContact::confirmed_at(base::MonoTime now) const {
   if (needed_ == 0) return now;
   if (needed_ > voters_.size()) return base::MonoTime::max();
-  std::vector<base::MonoTime> times;
-  times.reserve(voters_.size());
-  for (const auto& [endpoint, voter] : voters_) times.push_back(voter.confirmed_at);
-  std::ranges::sort(times);
-  return times[times.size() - needed_];
+  return of_majority(&Voter::confirmed_at);
 }
 
 bool QuorumContact::is_cut_off(base::MonoTime since) const {

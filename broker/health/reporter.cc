@@ -85,7 +85,8 @@ std::shared_ptr<const Response> Reporter::requests() {
 }
 
 void Reporter::handle(Response response) {
-  if (response.should_disconnect_clients && !stopping_.is_cancelled()) parts_.disconnect_clients();
+  if (response.should_disconnect_clients && !stopping_.is_cancelled())
+    parts_.disconnect_clients(response.leads_marked_partitions);
   if (response.handovers.empty()) return;
   const bool is_new =
       !std::ranges::equal(response.handovers, requests()->handovers, {}, &Handover::id, &Handover::id);
@@ -146,11 +147,13 @@ void Reporter::follow_voters() {
     voter->link->close(base::Error(base::Errc::kCancelled, "the node no longer reports to this voter"));
 }
 
-void Reporter::deliver_locally(const Report& report) {
+void Reporter::deliver_locally(Report report) {
   if (std::exchange(is_delivering_, true)) return;
-  parts_.control.post([this, report] {
+  if (parts_.add_marks) parts_.add_marks(report, local_marks_version_);
+  parts_.control.post([this, report = std::move(report)] {
     parts_.reactor.post([this, response = parts_.sink.receive(report)]() mutable {
       is_delivering_ = false;
+      local_marks_version_ = response.marks_version;
       handle(std::move(response));
     });
   });
@@ -166,6 +169,7 @@ aio::Task<> Reporter::send(std::shared_ptr<Voter> voter, Report report) {
     request.client_software_name = "penstock-health";
     request.client_software_version = "1";
     request.health = std::move(report);
+    if (parts_.add_marks) parts_.add_marks(request.health, voter->marks_version);
     const base::MonoTime sent_at = parts_.reactor.now();
     auto response = co_await (*connection)->call(std::move(request), deadline);
     if (!response) {
@@ -175,6 +179,8 @@ aio::Task<> Reporter::send(std::shared_ptr<Voter> voter, Report report) {
       contact_.on_ignored(endpoint);
     } else {
       contact_.on_response(endpoint, sent_at, kafka::Offset(response->metadata_offset), parts_.reactor.now());
+      voter->marks_version = response->marks_version;
+      contact_.on_marks(endpoint, response->marks_version);
       handle(std::move(*response));
     }
   } else {

@@ -48,16 +48,20 @@ class Reporter {
     std::function<LaneReport(std::size_t lane, const Response&)> check_lane;
     std::function<base::DiskActivity()> disk_activity;
     // This must work while the lanes are blocked.
-    std::function<void()> disconnect_clients;
+    std::function<void(bool spares_marked)> disconnect_clients;
     // The remaining parts are null unless the node is a broker. The functions run on `reactor`.
     PeerProber* prober = nullptr;
     std::function<kafka::Offset()> applied_offset{};
     std::function<void(const QuorumContact&, bool is_in_doubt)> on_contact{};
+    // This sets the version of the marked partitions, and their list unless the voter has that version.
+    std::function<void(Report&, std::int64_t voters_version)> add_marks{};
   };
 
   explicit Reporter(Parts parts);
 
   void start();
+  // Sends the next report early.
+  void report_soon() { pause_.cancel(); }
   // Reports more often from now on, so that the handovers of a controlled shutdown finish sooner.
   void begin_shutdown();
   aio::Task<> stop();
@@ -67,6 +71,7 @@ class Reporter {
     std::shared_ptr<kafka::Link> link;
     // This is the maximum while a request is in flight.
     base::MonoTime next_report_at{};
+    std::int64_t marks_version = -1;
   };
 
   aio::Task<> run();
@@ -76,7 +81,7 @@ class Reporter {
   std::shared_ptr<const Response> requests();
   void follow_voters();
   void publish_contact();
-  void deliver_locally(const Report& report);
+  void deliver_locally(Report report);
   aio::Task<> send(std::shared_ptr<Voter> voter, Report report);
 
   const Parts parts_;
@@ -90,6 +95,7 @@ class Reporter {
   base::DiskActivity disk_;
   std::map<kafka::Endpoint, std::shared_ptr<Voter>> voters_;
   bool is_delivering_ = false;
+  std::int64_t local_marks_version_ = -1;
   std::optional<base::MonoTime> shutdown_at_;
   aio::CancelSource pause_;  // Cancelling it sends the next report early.
   aio::CancelSource stopping_;

@@ -97,8 +97,9 @@ struct MetadataConfig : base::ConfigSection {
       {.min = 0},
       Update::kReadOnly,
       "How long the controller waits for all replicas to report their logs when no replica is known to have "
-      "every committed record. It waits ten times as long for a broker that is still starting. With 0, it "
-      "elects the last known leader at once, as Kafka does."};
+      "every committed record, and for a last leader that may have acks=1 records that no other replica has. "
+      "It waits ten times as long for a broker that is still starting. With 0, it elects at once, as Kafka "
+      "does."};
   Key<std::vector<std::string>> controller_listener_names{
       this, "controller.listener.names", {},
       {},   Update::kReadOnly,           "The names of the listeners that controllers use."};

@@ -25,7 +25,7 @@ class Acceptor {
   virtual void accept(std::size_t lane, Accepted accepted) = 0;
   virtual void close() = 0;
   // Ends every connection, accepted or waiting. Any thread may call it, also while the reactors are blocked.
-  virtual void disconnect_all() = 0;
+  virtual void disconnect_all(bool keeps_spared) = 0;
   // The port that was bound, also when 0 was asked for.
   virtual std::uint16_t port() const = 0;
 };

@@ -401,6 +401,14 @@ void Connection::start_request(Frame frame) {
   is_alone_running_ = session_.exchange || !sink_.is_pipelined(frame.bytes);
   running_api_ = RequestTally::kind_of(frame.bytes);
   aio::start_detached(run_request(shared_from_this(), sequence, std::move(frame)));
+  update_spared();
+}
+
+void Connection::update_spared() {
+  if (is_closed_ || !session_.spared_until) return;
+  const bool is_spared =
+      *session_.spared_until != base::MonoTime::min() && reactor_.now() < *session_.spared_until;
+  if (std::exchange(session_.is_spared, is_spared) != is_spared) channel_->set_spared(is_spared);
 }
 
 aio::Task<> Connection::run_request(std::shared_ptr<Connection> self, std::uint64_t sequence, Frame frame) {
@@ -412,6 +420,7 @@ aio::Task<> Connection::run_request(std::shared_ptr<Connection> self, std::uint6
 void Connection::complete(std::uint64_t sequence, Response response) {
   if (is_closed_) return;
   is_reset_wanted_ = is_reset_wanted_ || response.must_reset;
+  update_spared();
   lift_limits();
   if (response.throttle > base::Duration::zero()) mute(response.throttle);
   is_ending_ = is_ending_ || response.is_last;

@@ -125,6 +125,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void go_on();
   void start_request(Frame frame);
   static aio::Task<> run_request(std::shared_ptr<Connection> self, std::uint64_t sequence, Frame frame);
+  void update_spared();
   void complete(std::uint64_t sequence, Response response);
   bool may_start(base::ByteSpan frame) const;
   bool has_memory_to_read();

@@ -291,7 +291,7 @@ aio::Task<> Listener::stop() {
   } while (impl_->moving > 0);
 }
 
-void Listener::disconnect_all() { impl_->acceptor->disconnect_all(); }
+void Listener::disconnect_all(bool keeps_spared) { impl_->acceptor->disconnect_all(keeps_spared); }
 
 std::uint16_t Listener::port() const { return impl_->acceptor->port(); }
 

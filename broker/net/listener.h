@@ -62,7 +62,7 @@ class Listener {
   base::Result<> start();
   aio::Task<> stop();
   // Ends the current connections. Any thread may call it, also while the reactors are blocked.
-  void disconnect_all();
+  void disconnect_all(bool keeps_spared);
 
   // The port that was bound, also when 0 was asked for.
   std::uint16_t port() const;

@@ -43,6 +43,11 @@ struct Session {
   // While this is set, the connection counts against the limit for nodes instead of that for clients.
   std::shared_ptr<const void> node_place;
 
+  // A disconnect would lose or duplicate records of a marked partition, whose leader is not replaced on
+  // suspicion. Produce therefore sets until when this connection is spared, and the connection sets the flag.
+  std::optional<base::MonoTime> spared_until{};
+  bool is_spared = false;
+
   SenderSpeed speed{};
 
   std::size_t lane = 0;  // Which of its listener's reactors has it.

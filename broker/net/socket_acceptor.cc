@@ -93,8 +93,8 @@ class SocketAcceptor final : public Acceptor {
     if (const auto waiting = waiting_.lock()) *waiting = nullptr;
   }
 
-  void disconnect_all() override {
-    for (SocketRegistry& registry : *registries_) registry.disconnect_all();
+  void disconnect_all(bool keeps_spared) override {
+    for (SocketRegistry& registry : *registries_) registry.disconnect_all(keeps_spared);
   }
 
   std::uint16_t port() const override {

@@ -49,6 +49,11 @@ health::Response HealthService::receive(const health::Report& report) {
   if (parts_.controller.is_active() && parts_.controller.notice(report, now)) parts_.do_due_work();
   if (parts_.controller.is_active()) response.handovers = parts_.controller.handovers().requests_for(sender);
 
+  const BrokerRegistration* broker = image->broker(sender);
+  if (broker == nullptr) return response;
+  const health::MarkTable& marks = parts_.controller.demotions().reports().marks();
+  response.marks_version = marks.versions_of(*broker).held;
+
   const health::Causes demoted = health::demoted_brokers(*image);
   if (!demoted.contains(sender)) return response;
   const health::Limits in_effect = limits(*image);
@@ -64,6 +69,8 @@ health::Response HealthService::receive(const health::Report& report) {
   response.should_disconnect_clients = (has_handed_over && stall >= health::kReportInterval) ||
                                        health::is_blocked(demoted.at(sender), stall, in_effect) ||
                                        base::milliseconds(report.disk_wait_ms) >= in_effect.disk_wait;
+  response.leads_marked_partitions =
+      response.should_disconnect_clients && marks.may_lead_marked(*broker, *image);
   return response;
 }
 

@@ -1,6 +1,11 @@
 #include "broker/replication/acknowledgements.h"
 
 #include <algorithm>
+#include <string_view>
+
+#include "broker/replication/leader_lease.h"
+#include "broker/replication/marked_partitions.h"
+#include "broker/replication/unsettled_writes.h"
 
 namespace penstock::replication {
 
@@ -9,13 +14,16 @@ using kafka::Offset;
 
 bool Acknowledgements::try_answer(std::int16_t acks, AppendOutcome& outcome, base::MonoTime now) {
   acks = replica_.config.effective_acks(acks);
+  outcome.is_marked = acks != -1 || is_marked(now);
   if (acks == -1) {
     if (replica_.log->high_watermark() < outcome.end_offset) return false;
     outcome.error = commit_verdict();
     return true;
   }
+  mark(now);
   if (acks == 0) {
-    try_acknowledge(outcome.end_offset, now);
+    // A handover that also waited for these later records might never end.
+    if (!isr_.has_successor(now)) acknowledged_end_ = std::max(acknowledged_end_, outcome.end_offset);
     return true;
   }
   outcome.is_acks_one_replicated = isr_.has_followers();
@@ -23,7 +31,10 @@ bool Acknowledgements::try_answer(std::int16_t acks, AppendOutcome& outcome, bas
 }
 
 void Acknowledgements::wait(std::int16_t acks, CommitWaiter& waiter) {
-  (replica_.config.effective_acks(acks) == -1 ? acks_all_ : acks_one_).add(waiter);
+  const bool is_acks_all = replica_.config.effective_acks(acks) == -1;
+  // A follower flushes before it counts for a commit, so a commit stands in for this leader's flush.
+  waiter.needs_commit = is_acks_all || !is_flushed(waiter.required);
+  (is_acks_all ? acks_all_ : acks_one_).add(waiter);
 }
 
 void Acknowledgements::answer_committed() {
@@ -38,9 +49,46 @@ bool Acknowledgements::answer_acks_one(base::MonoTime now) {
   return false;
 }
 
+void Acknowledgements::resign(kafka::NodeId leader, kafka::LeaderEpoch epoch) {
+  if (context_.unsettled == nullptr) return;
+  // No other replica has led, and this log is awaited before one does.
+  const bool was_last_leader = leader == kafka::kNoNode && epoch.value() - 1 == replica_.leader_epoch.value();
+  if (was_last_leader) acks_one_.answer_up_to(replica_.flush_gate.value_or(Offset(INT64_MAX)));
+  const bool has_successor = leader != kafka::kNoNode && leader != replica_.self;
+  const std::string_view topic = std::string_view(replica_.name).substr(0, replica_.name.rfind('-'));
+  for (CommitWaiters* waiters : {&acks_all_, &acks_one_}) {
+    waiters->for_each([&](CommitWaiter& waiter) {
+      if (waiter.record_epoch == kafka::kNoLeaderEpoch) return;
+      waiter.leave();
+      if (!has_successor) return waiter.on_commit(ErrorCode::kRequestTimedOut);
+      context_.unsettled->add(replica_.key, topic, waiter);
+    });
+  }
+}
+
 void Acknowledgements::fail_all(ErrorCode error) {
   acks_all_.answer_all(error);
   acks_one_.answer_all(error);
+}
+
+void Acknowledgements::keep_mark(base::MonoTime now) {
+  if (acknowledged_end_ <= replica_.log->high_watermark() || context_.marks == nullptr) return;
+  // An inherited tail is committed within moments, unless too few replicas are in sync.
+  if (marked_at_ == base::MonoTime::min() && isr_.has_enough(replica_.config.min_insync_replicas)) return;
+  // The next call comes within half of replica.lag.time.max.ms.
+  context_.marks->mark(replica_.key, now + replica_.config.replica_lag_max);
+}
+
+bool Acknowledgements::is_marked(base::MonoTime now) const {
+  return now - MarkedPartitions::kLifetime < marked_at_;
+}
+
+void Acknowledgements::mark(base::MonoTime now) {
+  if (now - MarkedPartitions::kRenewInterval < marked_at_ || context_.marks == nullptr ||
+      !isr_.has_followers())
+    return;
+  marked_at_ = now;
+  mark_version_ = context_.marks->mark(replica_.key, now + MarkedPartitions::kLifetime);
 }
 
 // The ISR may have shrunk while the write waited.
@@ -54,8 +102,9 @@ bool Acknowledgements::is_flushed(Offset end_offset) const {
 }
 
 bool Acknowledgements::try_acknowledge(Offset end_offset, base::MonoTime now) {
-  if (lease_ != nullptr &&
-      end_offset > isr_.acknowledgeable_offset(*lease_, replica_.config.min_insync_replicas, now))
+  const bool is_mark_known = context_.marks == nullptr || context_.marks->is_confirmed(mark_version_);
+  if (context_.lease != nullptr &&
+      end_offset > isr_.acknowledgeable_offset(*context_.lease, is_mark_known, now))
     return false;
   acknowledged_end_ = std::max(acknowledged_end_, end_offset);
   return true;

@@ -158,6 +158,9 @@ Appender::Result Appender::append_validated(std::span<std::uint8_t> batch, const
   outcome.end_offset = appended->last_offset + 1;
   outcome.log_append_time_ms = appended->log_append_time_ms;
   outcome.log_start_offset = appended->log_start_offset;
+  if (request.origin == storage::AppendOrigin::kClient &&
+      base::load_be<std::int64_t>(&batch[kafka::kBatchProducerIdAt]) < 0)
+    outcome.record_epoch = replica_.leader_epoch;
   if (!appended->is_duplicate) announce(appended->bytes, end_before);
   return outcome;
 }

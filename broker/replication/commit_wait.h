@@ -32,6 +32,7 @@ class CommitWaits {
   struct Waiter final : CommitWaiter {
     Waiter(CommitWaits& all_waits, AppendOutcome& of) : all(all_waits), outcome(of) {
       required = of.end_offset;
+      record_epoch = of.record_epoch;
     }
     void on_commit(kafka::ErrorCode error) override;
     CommitWaits& all;

@@ -15,6 +15,8 @@ class CommitWaiter : public WaitNode {
   // It is called once, after the waiter has left the list. It must not call into the partition.
   virtual void on_commit(kafka::ErrorCode error) = 0;
   kafka::Offset required;
+  kafka::LeaderEpoch record_epoch = kafka::kNoLeaderEpoch;  // See AppendOutcome::record_epoch.
+  bool needs_commit = false;  // Another leader must commit the records, not only have them.
 };
 
 // The waiters are in ascending order of their required offsets.

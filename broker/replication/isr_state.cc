@@ -104,8 +104,8 @@ bool IsrState::on_follower_fetch(const FollowerFetch& fetch, Offset leader_end_o
   if (fetch.epoch < follower.epoch) return false;
   if (fetch.offset >= leader_end_offset) {
     follower.caught_up_at = now;
-  } else if (is_throttled && fetch.epoch != follower.epoch) {
-    // A restarted follower does not know that it had caught up, so it obeys its throttle.
+  } else if (!follower.is_in_sync && fetch.epoch != follower.epoch) {
+    // The previous process may have been caught up, but this one has everything since then to fetch.
     follower.caught_up_at.reset();
   } else if (follower.fetched_at && fetch.offset >= follower.leader_end_at_fetch) {
     follower.caught_up_at =
@@ -194,6 +194,10 @@ std::optional<std::vector<IsrMember>> IsrState::grow(NodeId id, JoinAt at, const
   if (known == followers_.end() || known->is_in_sync || !is_eligible(*known, at.min_insync_replicas, peers))
     return std::nullopt;
   if (known->end_offset < at.high_watermark || known->end_offset < at.epoch_start) return std::nullopt;
+  // Below min.insync.replicas the high watermark stands still, while writes with acks=1 extend the log.
+  if (!has_enough(at.min_insync_replicas) &&
+      !(known->caught_up_at && at.now - *known->caught_up_at <= kJoinTime))
+    return std::nullopt;
   std::vector<NodeId> isr = isr_;
   isr.push_back(id);
   return propose(isr, peers);
@@ -268,14 +272,12 @@ Offset IsrState::lowest_fetch_offset(base::MonoTime now, base::Duration window) 
   return lowest;
 }
 
-Offset IsrState::acknowledgeable_offset(const LeaderLease& lease, std::int32_t min_insync_replicas,
+Offset IsrState::acknowledgeable_offset(const LeaderLease& lease, bool is_mark_known,
                                         base::MonoTime now) const {
-  // Once this broker has stopped, the first eligible leader replica that starts is elected.
-  const bool may_any_lead = lease.is_shutting_down() && !has_enough(min_insync_replicas);
   Offset lowest{INT64_MAX};
   for (const Follower& follower : followers_) {
-    if ((follower.is_in_sync || follower.is_joining || may_any_lead) &&
-        !lease.is_valid(now, follower.successor_until))
+    const bool may_succeed = follower.is_in_sync || follower.is_joining || now < follower.successor_until;
+    if (may_succeed && !(is_mark_known && lease.is_valid(now, follower.successor_until)))
       lowest = std::min(lowest, follower.end_offset);
   }
   return lowest;
@@ -284,6 +286,10 @@ Offset IsrState::acknowledgeable_offset(const LeaderLease& lease, std::int32_t m
 void IsrState::set_successor(NodeId id, base::MonoTime until) {
   const auto known = std::ranges::find(followers_, id, &Follower::id);
   if (known != followers_.end()) known->successor_until = until;
+}
+
+bool IsrState::has_successor(base::MonoTime now) const {
+  return std::ranges::any_of(followers_, [now](const Follower& each) { return now < each.successor_until; });
 }
 
 void IsrState::keep_successors(const IsrState& previous) {

@@ -70,6 +70,7 @@ class IsrState {
     kafka::Offset high_watermark;
     kafka::Offset epoch_start;
     std::int32_t min_insync_replicas = 1;
+    base::MonoTime now{};
   };
   // The ISR with `follower`, proposed; nullopt when it may not join or another change is under way.
   std::optional<std::vector<IsrMember>> grow(kafka::NodeId follower, JoinAt at, const Peers* peers);
@@ -99,11 +100,13 @@ class IsrState {
   // Returns the lowest fetch offset of the followers that have fetched within `window`, or INT64_MAX.
   kafka::Offset lowest_fetch_offset(base::MonoTime now, base::Duration window) const;
   // Returns the lowest end offset of the followers that could replace this leader before it learns of that,
-  // or INT64_MAX. Unlike the high watermark, it also advances below min.insync.replicas.
-  kafka::Offset acknowledgeable_offset(const LeaderLease& lease, std::int32_t min_insync_replicas,
+  // or INT64_MAX. Unlike the high watermark, it also advances below min.insync.replicas. `is_mark_known` says
+  // that a majority of the voters has the partition's mark.
+  kafka::Offset acknowledgeable_offset(const LeaderLease& lease, bool is_mark_known,
                                        base::MonoTime now) const;
   // Notes that the controller may elect this follower until that time.
   void set_successor(kafka::NodeId id, base::MonoTime until);
+  bool has_successor(base::MonoTime now) const;
   // Continues the handovers of this leader's previous epoch.
   void keep_successors(const IsrState& previous);
   // Returns the offset up to which the follower has the log, or kNoOffset.

@@ -40,8 +40,6 @@ void Leader::begin_epoch(const LocalReplica& assignment, bool has_kept_leading, 
   if (has_kept_leading) isr_.keep_successors(previous);
   isr_proposal_.reset();
   isr_growth_at_ = now;
-  // An append of the previous epoch may be lost with it, so its producer retries.
-  fail_waiters(ErrorCode::kNotLeaderOrFollower);
   replica_.changes.notify_all();
   logger.debug("Became leader of partition {} at offset {} in leader epoch {}", replica_.name,
                epoch_start_offset_, replica_.leader_epoch);
@@ -91,7 +89,8 @@ void Leader::on_follower_fetch(const FollowerFetch& fetch, base::MonoTime now) {
   if (now >= isr_growth_at_) {
     const IsrState::JoinAt at{.high_watermark = replica_.log->high_watermark(),
                               .epoch_start = epoch_start_offset_,
-                              .min_insync_replicas = replica_.config.min_insync_replicas};
+                              .min_insync_replicas = replica_.config.min_insync_replicas,
+                              .now = now};
     if (auto isr = isr_.grow(fetch.node, at, replica_.peers.get())) {
       logger.debug("Expanding ISR of partition {}: replica {} has caught up (current ISR {})", replica_.name,
                    fetch.node, to_text(isr_.isr()));
@@ -105,6 +104,7 @@ void Leader::on_follower_fetch(const FollowerFetch& fetch, base::MonoTime now) {
 void Leader::check_isr(base::MonoTime now) {
   // A replica outside the ISR that was waited for may have fallen behind.
   advance_high_watermark(now);
+  acknowledgements_.keep_mark(now);
   auto isr = isr_.shrink(replica_.self, replica_.log->log_end_offset(), now, replica_.config.replica_lag_max,
                          replica_.peers.get());
   if (!isr) return;

@@ -22,11 +22,11 @@ namespace penstock::replication {
 class Leader {
  public:
   // Both arguments outlive this. Call begin_epoch() next.
-  Leader(ReplicaState& replica, const LeaderLease* lease)
-      : replica_(replica), acknowledgements_(replica, isr_, lease) {}
+  Leader(ReplicaState& replica, const LeaderContext& context)
+      : replica_(replica), acknowledgements_(replica, isr_, context) {}
 
   // Starts a leader epoch at the end of the log. `has_kept_leading` says that no other broker has led since
-  // this object's previous epoch.
+  // this object's previous epoch. Waiting writes keep waiting, because their records are still in the log.
   void begin_epoch(const LocalReplica& assignment, bool has_kept_leading, base::MonoTime now);
   // Takes other replicas or another ISR within the same leader epoch.
   void update(const LocalReplica& assignment);

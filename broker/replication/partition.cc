@@ -8,6 +8,7 @@
 
 #include "broker/replication/appender.h"
 #include "broker/replication/logger.h"
+#include "broker/replication/unsettled_writes.h"
 
 namespace penstock::replication {
 
@@ -72,15 +73,17 @@ void Partition::become_leader(const LocalReplica& replica, base::MonoTime now) {
   // A reassignment can raise the epoch during a handover. Another broker may have led in a skipped epoch.
   const bool has_kept_leading =
       role() == Role::kLeader && replica.leader_epoch.value() - 1 == replica_.leader_epoch.value();
-  Leader& leader = role() == Role::kLeader ? *as_leader() : role_.emplace<Leader>(replica_, lease_);
+  Leader& leader = role() == Role::kLeader ? *as_leader() : role_.emplace<Leader>(replica_, *context_);
   if (is_new_epoch) {
     replica_.leader_epoch = replica.leader_epoch;
     if (!replica_.flush_gate) replica_.flush_gate = inherited_flush_gate(*replica_.log);
     leader.begin_epoch(replica, has_kept_leading, now);
+    announce_leader();
   } else {
     leader.update(replica);
   }
   leader.advance_high_watermark(now);
+  leader.acknowledgements().keep_mark(now);
   leader.answer_low_watermark_waiters();
 }
 
@@ -108,10 +111,6 @@ void Partition::follow(const LocalReplica& replica) {
   replica_.partition_epoch = replica.partition_epoch;
   if (role != this->role() || replica.leader != replica_.leader ||
       replica.leader_epoch != replica_.leader_epoch) {
-    // A producer would duplicate the records that the next leader already has.
-    if (Leader* leader = as_leader();
-        leader != nullptr && replica.leader_epoch.value() == replica_.leader_epoch.value() + 1)
-      leader->acknowledgements().answer_acks_one_up_to(leader->isr().end_offset_of(replica.leader));
     resign(role, replica.leader, replica.leader_epoch);
     // An epoch that was led here without a record is not where this log agrees with another; drops nothing
     // else.
@@ -124,8 +123,10 @@ void Partition::follow(const LocalReplica& replica) {
 
 void Partition::resign(Role role, kafka::NodeId leader, kafka::LeaderEpoch epoch) {
   BASE_ASSERT(role != Role::kLeader, "a partition resigns to follow or to be offline");
-  if (Leader* former = as_leader())
+  if (Leader* former = as_leader()) {
+    if (!has_failed_) former->acknowledgements().resign(leader, epoch);
     former->fail_waiters(has_failed_ ? ErrorCode::kKafkaStorageError : ErrorCode::kNotLeaderOrFollower);
+  }
   if (role == Role::kFollower) {
     role_.emplace<Follower>(replica_);
   } else {
@@ -135,6 +136,12 @@ void Partition::resign(Role role, kafka::NodeId leader, kafka::LeaderEpoch epoch
   replica_.leader_epoch = std::max(replica_.leader_epoch, epoch);
   replica_.flush_gate = role == Role::kFollower ? inherited_flush_gate(*replica_.log) : std::nullopt;
   replica_.changes.notify_all();
+  announce_leader();
+}
+
+void Partition::announce_leader() {
+  if (context_->unsettled != nullptr)
+    context_->unsettled->set_leader(replica_.key, replica_.leader, replica_.leader_epoch);
 }
 
 void Partition::set_config(PartitionConfig config) {

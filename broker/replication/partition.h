@@ -68,8 +68,8 @@ class Partition {
     BASE_ASSERT(role() == Role::kFollower, "only a follower takes what a leader sends");
     return keep((std::get_if<Follower>(&role_)->*change)(std::forward<Arguments>(arguments)...));
   }
-  // The lease outlives this. Set it before the replica first leads.
-  void set_lease(const LeaderLease* lease) { lease_ = lease; }
+  // The context outlives this. Set it before the replica first leads.
+  void set_leader_context(const LeaderContext& context) { context_ = &context; }
   // Null until the first image. The high watermark may move: who left holds it back no longer.
   void set_peers(PeersPtr peers, base::MonoTime now);
   // As the image has it. A new epoch starts at the end of the log and is written to the epoch checkpoint; the
@@ -77,7 +77,8 @@ class Partition {
   void become_leader(const LocalReplica& replica, base::MonoTime now);
   // As the image has it: another broker leads, or none. Waiters are answered when that is new.
   void follow(const LocalReplica& replica);
-  // Somebody else leads, or nobody does, or the log failed. Everybody who waits is answered.
+  // Somebody else leads, or nobody does, or the log failed. Waiters are answered, or passed on to
+  // UnsettledWrites.
   void resign(Role role, kafka::NodeId leader, kafka::LeaderEpoch epoch);
   void set_config(PartitionConfig config);
   // Resigns and gives the log away, to be closed or deleted.
@@ -193,18 +194,20 @@ class Partition {
 
  private:
   struct Offline {};
+  static constexpr LeaderContext kNoContext{};
 
   template <typename Append>
   AppendOutcome append_as_leader(base::MonoTime now, std::int64_t wall_ms, Append append);
   kafka::ErrorCode check_reader(const ReadRequest& request) const;
   bool is_readable(const ReadRequest& request, ReadOutcome& outcome) const;
   bool is_high_watermark_behind(Isolation isolation) const;
+  void announce_leader();
   void refuse_leadership(const LocalReplica& replica);
   base::Result<> keep(base::Result<> done);
 
   ReplicaState replica_;
   std::variant<Offline, Follower, Leader> role_{Offline{}};  // The alternatives are in the order of Role.
-  const LeaderLease* lease_ = nullptr;
+  const LeaderContext* context_ = &kNoContext;
   bool has_failed_ = false;
   std::function<void(const base::Error&)> failure_listener_;
   DamageListener damage_listener_;

@@ -44,7 +44,7 @@ Leader* PartitionSet::find_leader(const PartitionKey& key) {
 void PartitionSet::add(std::unique_ptr<Partition> partition) {
   const PartitionKey key = partition->key();
   partition->set_peers(peers_, reactor_.now());
-  partition->set_lease(lease_);
+  partition->set_leader_context(leader_context_);
   partition->exchange_sweep_row(&sweeps_.add(key));
   partition->set_failure_listener(disk_failure_);
   partition->set_damage_listener(damage_found_);
@@ -144,7 +144,9 @@ aio::Task<std::vector<AppendOutcome>> PartitionSet::produce(ProduceBatch batch) 
   }
   produce.batch.owner.reset();
   const base::Duration timeout = produce.batch.timeout;
+  ++waiting_writes_;
   co_await produce.waits.wait(produce.batch.acks == 1 ? std::max(timeout, kAcksOneTimeoutMin) : timeout);
+  --waiting_writes_;
   co_return std::move(produce.outcomes);
 }
 

@@ -161,9 +161,11 @@ class PartitionSet {
   // Null: nothing is throttled. Outlives this.
   void set_quotas(ReplicationQuotas* quotas) { quotas_ = quotas; }
   ReplicationQuotas* quotas() { return quotas_; }
-  // The lease outlives this. Set it before the first partition is added.
-  void set_lease(const LeaderLease* lease) { lease_ = lease; }
-  // Answers the acks=1 requests that no longer have to wait, because the lease is valid again.
+  // Its parts outlive the partitions. Set them before the first partition is added.
+  LeaderContext& leader_context() { return leader_context_; }
+  // Returns whether any Produce request waits for its records to be replicated or flushed.
+  bool has_waiting_writes() const { return waiting_writes_ > 0; }
+  // Answers the acks=1 requests that no longer have to wait, because the lease or a mark was confirmed.
   void check_lease();
   // These leaders do not respond, and may have removed this broker from their ISRs without its knowledge.
   void set_lost_leaders(std::set<kafka::NodeId> leaders);
@@ -219,13 +221,14 @@ class PartitionSet {
 
   aio::Reactor& reactor_;
   aio::BulkShare bulk_share_{reactor_};
+  LeaderContext leader_context_;
   SweepTable sweeps_;  // It outlives the partitions, which point to their rows.
   std::unordered_map<PartitionKey, std::unique_ptr<Partition>> partitions_;
   kafka::Decompressor decompressor_;
   PeersPtr peers_;
   SendProposal send_proposal_;
   ReplicationQuotas* quotas_ = nullptr;
-  const LeaderLease* lease_ = nullptr;
+  std::size_t waiting_writes_ = 0;
   std::set<kafka::NodeId> lost_leaders_;
   DiskReads* disk_reads_ = nullptr;
   RemoteTier* remote_tier_ = nullptr;

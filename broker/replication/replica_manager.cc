@@ -124,7 +124,7 @@ ReplicaManager::ReplicaManager(kafka::NodeId self, const ReplicationConfig& conf
   for (aio::Reactor* reactor : reactors) {
     shards_.push_back(std::make_unique<Shard>(*reactor));
     shards_.back()->set.set_quotas(&quotas_);
-    shards_.back()->set.set_lease(&lease_);
+    shards_.back()->set.leader_context() = {.lease = &lease_, .marks = &marks_};
     shards_.back()->set.set_disk_reads(&disk_reads_);
     shards_.back()->set.set_verification_terms(&verification_terms_);
     shards_.back()->set.on_disk_failure([this](const base::Error& error) { fail(error); });
@@ -178,6 +178,8 @@ void ReplicaManager::connect(aio::Reactor& home, ReplicaLinks links) {
               ->merged_fetchers.at(fetch_class)
               ->channel(own.reactor, leader, {i, ++shards_[i]->channels_opened});
         });
+    shard.survival_checker = std::make_unique<SurvivalChecker>(shard.set, own);
+    shard.set.leader_context().unsettled = &shard.survival_checker->writes();
     shard.set.on_follower_flushed([&shard] { shard.fetchers->wake(); });
     shard.set.set_proposal_sender([mailbox = isr_mailbox_, &shard](IsrProposal proposal) {
       mailbox->submit(std::move(proposal), shard.set);
@@ -196,11 +198,25 @@ aio::Task<> ReplicaManager::set_peers(aio::Reactor& home, PeersPtr peers) {
   }
 }
 
+aio::Task<> ReplicaManager::resign_removed(aio::Reactor& home,
+                                           const std::vector<LocalChanges::Succession>& successions) {
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    auto resign = [&] {
+      for (const auto& [key, leader, epoch] : successions) {
+        if (Partition* partition = shard->set.find(key)) partition->resign(Role::kOffline, leader, epoch);
+      }
+      return true;
+    };
+    co_await aio::run_on(home, *shard->reactor, std::move(resign));
+  }
+}
+
 aio::Task<> ReplicaManager::apply(aio::Reactor& home, LocalChanges changes) {
   while (const auto running = applying_) co_await running->wait();
   const aio::Completion<bool> over = applying_.emplace();
   // First: whom a partition is fetched from, and who may join its ISR.
   if (changes.peers != nullptr) co_await set_peers(home, std::move(changes.peers));
+  if (!changes.successions.empty()) co_await resign_removed(home, changes.successions);
   note_given_up(changes);
   co_await add_those_without_room(home, changes);
   const bool may_change_disk = changes.scope != LocalChanges::Scope::kPast;

@@ -29,6 +29,7 @@
 #include "broker/replication/disk_reads.h"
 #include "broker/replication/isr_mailbox.h"
 #include "broker/replication/leader_lease.h"
+#include "broker/replication/marked_partitions.h"
 #include "broker/replication/partition_set.h"
 #include "broker/replication/types.h"
 #include "broker/storage/log_config.h"
@@ -75,6 +76,12 @@ struct LocalChanges {
   };
   std::vector<Hosted> hosted;         // New here, or with another leader, epoch, ISR or replica list.
   std::vector<PartitionKey> removed;  // No longer assigned here. The log goes too if it is given up.
+  struct Succession {
+    PartitionKey key;
+    kafka::NodeId leader;
+    kafka::LeaderEpoch leader_epoch;
+  };
+  std::vector<Succession> successions;  // These are the new leaders of the removed replicas that led.
   GivenUp given_up;
   struct Configured {
     base::Uuid topic_id;
@@ -191,6 +198,10 @@ class ReplicaManager {
   // take as long again to retransmit. Any thread may call it.
   void reconnect_overdue_fetchers(kafka::NodeId leader);
   LeaderLease& lease() { return lease_; }
+  MarkedPartitions& marks() { return marks_; }
+  // Resumes when no Produce request waits for replication, or after `timeout`. A broker that has handed over
+  // calls it before it closes its listeners, so that producers learn what became of their records.
+  aio::Task<> drain_writes(aio::Reactor& home, base::Duration timeout);
   // How many of them may wait for the disk at once.
   DiskReads& disk_reads() { return disk_reads_; }
 
@@ -234,6 +245,7 @@ class ReplicaManager {
   aio::Task<> remove_files(aio::Reactor& home, storage::BackgroundJob removal);
   aio::Task<> configure(aio::Reactor& home, std::vector<LocalChanges::Configured> configured,
                         bool is_present);
+  aio::Task<> resign_removed(aio::Reactor& home, const std::vector<LocalChanges::Succession>& successions);
   aio::Task<> set_peers(aio::Reactor& home, PeersPtr peers);
 
   void fail(const base::Error& error);
@@ -261,6 +273,7 @@ class ReplicaManager {
   std::shared_ptr<storage::SegmentCache> segment_cache_;  // Of old segments that are read.
   ReplicationQuotas quotas_;
   LeaderLease lease_;
+  MarkedPartitions marks_;
   DiskReads disk_reads_;
   VerificationTerms verification_terms_;
   std::vector<std::unique_ptr<Shard>> shards_;

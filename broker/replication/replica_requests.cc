@@ -1,7 +1,9 @@
 // Requests that reach partitions of several reactors.
 
+#include <tuple>
 #include <utility>
 
+#include "base/aio/sleep.h"
 #include "broker/replication/common_owner.h"
 #include "broker/replication/replica_manager.h"
 #include "broker/replication/scatter.h"
@@ -92,6 +94,16 @@ aio::Task<std::vector<AppendOutcome>> ReplicaManager::produce(aio::Reactor& home
   return aio::call_on(home, target.reactor(), [&target, batch = std::move(batch)]() mutable {
     return target.produce(std::move(batch));
   });
+}
+
+aio::Task<> ReplicaManager::drain_writes(aio::Reactor& home, base::Duration timeout) {
+  constexpr base::Duration kCheckInterval = base::milliseconds(10);
+  const base::MonoTime deadline = home.now() + timeout;
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    const auto has_waiting = [&shard] { return shard->set.has_waiting_writes(); };
+    while (home.now() < deadline && co_await aio::run_on(home, *shard->reactor, has_waiting))
+      std::ignore = co_await aio::sleep_for(home, kCheckInterval);
+  }
 }
 
 void ReplicaManager::note_refused(aio::Reactor& home, const std::vector<FirstBatch>& batches) {

@@ -384,6 +384,7 @@ aio::Task<base::Result<>> ReplicaManager::stop(aio::Reactor& home, kafka::Broker
 aio::Task<base::Result<ReplicaManager::Offsets>> ReplicaManager::close_logs(Shard& shard) {
   shard.stopping.cancel();
   if (shard.fetchers) shard.fetchers->stop();
+  if (shard.survival_checker) shard.survival_checker->stop();
   for (const auto& [fetch_class, merged] : shard.merged_fetchers) merged->stop();
   co_await shard.gate.close();
   co_await shard.set.stop();

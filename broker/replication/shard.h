@@ -11,11 +11,14 @@
 #include "broker/replication/partition_set.h"
 #include "broker/replication/replica_fetchers.h"
 #include "broker/replication/replica_manager.h"
+#include "broker/replication/survival_checker.h"
 
 namespace penstock::replication {
 
 struct ReplicaManager::Shard {
   explicit Shard(aio::Reactor& reactor_of) : reactor(&reactor_of), set(reactor_of) {}
+
+  ~Shard() { set.leader_context().unsettled = nullptr; }
 
   aio::Reactor* reactor;
   PartitionSet set;
@@ -24,7 +27,8 @@ struct ReplicaManager::Shard {
   // Touched on the reactor.
   aio::CancelSource stopping;
   aio::Gate gate;
-  std::unique_ptr<ReplicaFetchers> fetchers;  // Null when there is nobody to fetch from.
+  std::unique_ptr<ReplicaFetchers> fetchers;          // Null when there is nobody to fetch from.
+  std::unique_ptr<SurvivalChecker> survival_checker;  // It is null unless `fetchers` is set.
   std::map<FetchClass, std::shared_ptr<MergedFetchers>> merged_fetchers;  // Only connect() changes it.
   std::uint64_t channels_opened = 0;
   // When the oldest open transaction of what is led here began; kNoTimestamp: none is open. From any thread.

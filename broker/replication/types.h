@@ -139,6 +139,9 @@ struct AppendOutcome {
   kafka::Offset log_start_offset = kafka::kNoOffset;
   std::vector<kafka::RecordError> record_errors;
   std::string message;
+  // This is the leader epoch of the records if a retry would duplicate them, because they have no sequence.
+  kafka::LeaderEpoch record_epoch = kafka::kNoLeaderEpoch;
+  bool is_marked = false;  // The partition takes writes with acks=1 or acks=0. See MarkedPartitions.
   bool is_acks_one_replicated = false;  // It has acks=1, and a follower could replace its leader.
   std::size_t unpacked_bytes = 0;
   bool takes_long = false;  // Nothing was appended: check beside the reactor, then append_checked().

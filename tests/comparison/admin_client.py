@@ -83,10 +83,10 @@ class AdminClient:
     def delete_topics(self, topics: list[str]) -> None:
         self._change("DeleteTopics", 4, {"TopicNames": topics, "TimeoutMs": 60_000}, UNKNOWN_TOPIC)
 
-    def reassign(self, topic: str, assignment: Assignment, seconds: float = TIMEOUT_SECONDS) -> None:
+    def reassign(self, topic: str, assignment: Assignment, seconds: float = TIMEOUT_SECONDS, node: Node | None = None) -> None:
         """Returns when the partitions have no other replicas. Added replicas may still be catching up."""
         partitions = [{"PartitionIndex": index, "Replicas": replicas} for index, replicas in enumerate(assignment)]
-        self._change("AlterPartitionReassignments", 0, {"Topics": [{"Name": topic, "Partitions": partitions}]})
+        self._change("AlterPartitionReassignments", 0, {"Topics": [{"Name": topic, "Partitions": partitions}]}, node=node)
         self.wait_for(topic, "is reassigned", lambda state: state["ReplicaNodes"] == assignment[state["PartitionIndex"]], seconds)
 
     def elect_preferred_leaders(self, topic: str, partitions: int) -> None:

@@ -3,7 +3,6 @@ import contextlib
 import dataclasses
 import time
 from collections.abc import Callable
-from pathlib import Path
 
 from admin_client import partitions_of
 from outcome import Outcome
@@ -13,7 +12,8 @@ from testbed import Testbed
 from verdict import broken_guarantees, false_demotions
 from workload import BULK_PARTITIONS, Workload
 
-OUTAGE_SECONDS = 5  # Penstock replaces a leader in this time, and Kafka does not.
+OUTAGE_SECONDS = 5  # Penstock replaces the leader of an acks=all partition in this time, and Kafka does not.
+SHORT_OUTAGE_SECONDS = 4
 Result = tuple[Outcome, list[str]]
 
 
@@ -62,25 +62,88 @@ def unthrottled_reassignment(bed: Testbed, load: Workload) -> Result:
     return finish_undisturbed(load)
 
 
+def finish_exactly_once(load: Workload) -> Result:
+    """Even producers without idempotence or acknowledgements must have each record once."""
+    outcome = load.finish()
+    return outcome, [f"{name} lost {tally.lost} and duplicated {tally.duplicated} of {tally.sent} records"
+                     for name, tally in outcome.producers.items() if tally.lost or tally.duplicated]
+
+
 def paused_leader(bed: Testbed, load: Workload) -> Result:
-    """A leader is paused for 5 s. It must not acknowledge and then lose the records that were sent meanwhile."""
+    """A leader is frozen for 4 s while its followers are 0.3 s behind."""
     replicas = controller_last(bed)
     load.create_topic("steady", [replicas] * 3)
-    load.start("steady", acks=("1",), records_per_second=50)
+    load.start("steady", ("librdkafka",), records_per_second=100)
     with contextlib.ExitStack() as pause:
-        # The followers stop just before the leader and then resume, so that their next fetches wait in its sockets, as under heavy load.
         with bed.paused(replicas[1]), bed.paused(replicas[2]):
-            load.wait_for_progress()
+            time.sleep(0.3)
             pause.enter_context(bed.paused(replicas[0]))
-        threads = Path(f"/proc/{bed.nodes[replicas[0]].process.pid}/task")
-        wait_until(lambda: all("State:\tT" in status.read_text() for status in threads.glob("*/status")), 60, "all threads have stopped",
-                   interval=0.001)
-        paused_at = time.monotonic()
-        time.sleep(OUTAGE_SECONDS)
+        time.sleep(SHORT_OUTAGE_SECONDS)
     bed.admin.wait_in_sync("steady")
-    load.finish()
-    outcome = load.outcome_since(paused_at)
-    return outcome, list(broken_guarantees(outcome))
+    return finish_exactly_once(load)
+
+
+def cut_off_leader(bed: Testbed, load: Workload) -> Result:
+    """A leader reaches only its clients for 4 s."""
+    replicas = controller_last(bed)
+    load.create_topic("steady", [replicas] * 3)
+    load.start("steady", ("librdkafka",), records_per_second=100)
+    with bed.links.cut_off(replicas[0]):
+        time.sleep(SHORT_OUTAGE_SECONDS)
+    bed.admin.wait_in_sync("steady")
+    return finish_exactly_once(load)
+
+
+def removed_follower(bed: Testbed, load: Workload) -> Result:
+    """A reassignment removes a follower that is 0.5 s behind."""
+    follower, *others = controller_last(bed)
+    assignment = [[*others, follower]]
+    load.create_topic("steady", assignment)
+    load.start("steady", ("librdkafka",), ("all",), records_per_second=100)
+    bed.remove_frozen_follower("steady", assignment, follower)
+    return finish_exactly_once(load)
+
+
+def repeated_handovers(bed: Testbed, load: Workload) -> Result:
+    """Elections, reassignments that remove the leader, and a restart move a leadership under load."""
+    load.create_topic("steady", [[1, 2, 3]])
+    load.start("steady", ("librdkafka",), ("1", "all"), records_per_second=1000)
+    for replicas in ([2, 3, 1], [3, 1], [1, 2], [1, 2, 3], [2, 3], [3, 1, 2], [1, 2, 3]):
+        bed.admin.reassign("steady", [replicas])
+        bed.admin.wait_in_sync("steady")
+        bed.admin.elect_preferred_leaders("steady", 1)
+    bed.restart(1)
+    return finish_exactly_once(load)
+
+
+def slow_follower_below_min_isr(bed: Testbed, load: Workload) -> Result:
+    """With min ISR 2, the only follower returns 100 MB behind at 16 Mbit/s. The leader stops once the ISR is whole."""
+    load.create_topic("bulk", [[2, 3]], {"min.insync.replicas": "2"})
+    bed.nodes[3].stop()
+    load.write_bulk("bulk", "librdkafka", "1", megabytes=100, seconds=2)
+    load.wait_for_results("bulk")
+    with bed.links.limited(2, 16):
+        bed.nodes[3].start()
+        bed.admin.wait_in_sync("bulk")
+        bed.nodes[2].stop()
+    bed.nodes[2].start()
+    return finish_exactly_once(load)
+
+
+def stops_one_by_one(bed: Testbed, load: Workload) -> Result:
+    """Three brokers stop one by one. The last takes acks=1 records, and starts 5 s after the others."""
+    load.create_topic("steady", [[3, 1, 2]])
+    bed.nodes[1].stop()
+    bed.nodes[2].stop()
+    load.write_bulk("steady", "librdkafka", "1", megabytes=5, seconds=0.1)
+    load.wait_for_results("steady")
+    bed.nodes[3].stop()
+    bed.nodes[1].start(wait=False)
+    bed.nodes[2].start()
+    time.sleep(5)
+    bed.nodes[3].start()
+    bed.admin.wait_in_sync("steady")
+    return finish_exactly_once(load)
 
 
 def vanished_voter(bed: Testbed, load: Workload) -> Result:
@@ -159,7 +222,8 @@ class Case:
 
 
 CASES = {case.run.__name__.replace("_", "-"): case for case in (
-    Case(full_link), Case(full_fast_link, reactors=8), Case(unthrottled_reassignment), Case(paused_leader, rounds=6),
+    Case(full_link), Case(full_fast_link, reactors=8), Case(unthrottled_reassignment), Case(paused_leader), Case(cut_off_leader),
+    Case(removed_follower), Case(repeated_handovers), Case(slow_follower_below_min_isr), Case(stops_one_by_one),
     Case(vanished_voter, size=2), Case(reassignment_with_broker_down, size=4), Case(stop_of_all_brokers, rounds=4),
     Case(forced_acks_frozen), Case(forced_acks_cut_off))}
 

@@ -6,7 +6,7 @@ import kafka_cache
 import verdict
 from outcome import Outcome
 from player import play
-from schedule import Schedule
+from schedule import SESSION_SECONDS_MIN, Schedule
 from table import print_table
 from testbed import Testbed
 
@@ -45,7 +45,9 @@ def run_penstock(schedules: list[Schedule], is_timed: bool) -> list[str]:
     with_operations = []
 
     def judge(schedule: Schedule, outcome: Outcome) -> list[str]:
-        problems = [*verdict.broken_guarantees(outcome), *verdict.false_demotions(outcome)]
+        problems = list(verdict.broken_guarantees(outcome, schedule.outage_seconds > SESSION_SECONDS_MIN))
+        if not schedule.outage_seconds:
+            problems += verdict.false_demotions(outcome)
         if not (kafka := kafka_cache.load(schedule)):
             print_table(str(schedule), {"Penstock": outcome})
             return [*problems, "Kafka's outcome is not cached. Run this seed with --side kafka."]

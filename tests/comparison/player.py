@@ -10,7 +10,9 @@ from schedule import (
     LOAD_SECONDS,
     PARTITIONS,
     CpuLimit,
+    FollowerRemoval,
     FullLink,
+    Outage,
     Pause,
     PreferredElection,
     Reassignment,
@@ -47,7 +49,7 @@ class Player:
                 self._exceed_throttle(step)
         self._load.start(self._topic)
         self._started_at = time.monotonic()
-        with ThreadPoolExecutor(len(self._schedule.stresses)) as threads:
+        with ThreadPoolExecutor(len(self._schedule.stresses) + 1) as threads:
             try:
                 stresses = [threads.submit(self._run, step) for step in self._schedule.stresses]
                 for step in self._schedule.operations:
@@ -80,6 +82,12 @@ class Player:
             case Pause():
                 with self._bed.paused(step.node):
                     time.sleep(step.seconds)
+            case Outage():
+                with (self._bed.links.cut_off if step.is_cut else self._bed.paused)(step.node):
+                    time.sleep(step.seconds)
+                self._wait_in_sync()
+            case FollowerRemoval():
+                self._bed.remove_frozen_follower(self._topic, self._schedule.assignment, step.node)
             case SlowClients():
                 run_slow_clients(self._bed.nodes[step.node], self._slow_topic, step.count, step.seconds, self._load.stopping)
             case Reassignment():

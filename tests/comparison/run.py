@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares what producers see on Penstock and on Apache Kafka when nothing has failed. It needs root.
+"""Compares what producers see on Penstock and on Apache Kafka when no broker crashes. It needs root.
 
 docs/internals/faults.md explains the checks.
 """

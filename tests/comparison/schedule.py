@@ -1,4 +1,4 @@
-"""Derives a schedule from a seed. Nothing in a schedule is a failure: every broker keeps working or shuts down cleanly."""
+"""Derives a schedule from a seed. No broker crashes: each keeps working, shuts down cleanly, or returns from an outage."""
 import dataclasses
 import random
 
@@ -7,6 +7,8 @@ from admin_client import Assignment
 SIZES = (3, 2, 5, 3, 1, 3, 2, 5, 3, 3)  # The last digit of the seed selects the number of nodes.
 PARTITIONS = 3
 LOAD_SECONDS = 12
+# A session lasts 9 s from the last heartbeat, which is up to 2 s old when an outage begins. The rest is a margin for reconnecting.
+SESSION_SECONDS_MIN = 6
 
 
 @dataclasses.dataclass(frozen=True)
@@ -35,6 +37,20 @@ class CpuLimit(Step):
 class Pause(Step):
     node: int
     seconds: float
+
+
+@dataclasses.dataclass(frozen=True)
+class Outage(Step):
+    """A leader freezes, or reaches only its clients."""
+    node: int
+    seconds: float
+    is_cut: bool
+
+
+@dataclasses.dataclass(frozen=True)
+class FollowerRemoval(Step):
+    """The node freezes, and half a second later a reassignment removes it from the partitions that it follows."""
+    node: int
 
 
 @dataclasses.dataclass(frozen=True)
@@ -74,6 +90,10 @@ class Schedule:
     stresses: list[Step]  # These overlap with each other and with the operations.
     operations: list[Step]  # These move leaders. Each one waits for its predecessor.
 
+    @property
+    def outage_seconds(self) -> float:
+        return max((step.seconds for step in self.operations if isinstance(step, Outage)), default=0)
+
 
 def generate(seed: int) -> Schedule:
     chance = random.Random(seed)
@@ -105,4 +125,10 @@ def generate(seed: int) -> Schedule:
         stresses.append(SlowClients(between(0, 3), chance.choice(assignment)[0], chance.choice((5, 20))))
     if size > 1 and chance.random() < 0.5:
         stresses.append(StandingThrottle(0, chance.choice((250_000, 500_000))))
+    if size >= 3 and operations is reassignment and chance.random() < 0.5:
+        operations = [FollowerRemoval(0.5, assignment[0][-1]), *operations]
+    if size >= 3 and (not operations or seed % 2 == 0):
+        # A pause of the same node would lengthen the outage.
+        stresses = [step for step in stresses if not isinstance(step, (Pause, CpuLimit))]
+        operations = [Outage(between(0, 2), assignment[0][0], between(1, 12), chance.random() < 0.5), *operations]
     return Schedule(seed, size, assignment, sorted(stresses, key=lambda step: step.at_seconds), operations)

@@ -6,10 +6,12 @@ import signal
 import sys
 import tempfile
 import threading
+import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from admin_client import AdminClient, request
+from admin_client import AdminClient, Assignment, request
 from client_process import LIBRARIES, command_of
 from cluster import READY_SECONDS, Cluster
 from links import Links
@@ -62,6 +64,15 @@ class Testbed:
                 stack.callback(process.send_signal, signal.SIGCONT)
                 process.send_signal(signal.SIGSTOP)
             yield
+
+    def remove_frozen_follower(self, topic: str, assignment: Assignment, node: int) -> None:
+        """Writes with acks=all wait for the follower when the reassignment removes it. It is frozen for less than 2 s."""
+        target = [[replicas[0], *(other for other in replicas[1:] if other != node)] for replicas in assignment]
+        with ThreadPoolExecutor(1) as thread, self.paused(node):
+            time.sleep(0.5)
+            reassignment = thread.submit(self.admin.reassign, topic, target, node=self.nodes[assignment[0][0]])
+            time.sleep(0.7)
+        reassignment.result()
 
     def demotions(self) -> list[str]:
         return re.findall(r"Demoting broker .*", "".join(node.log_path.read_text(errors="replace") for node in self.nodes.values()))

@@ -16,9 +16,9 @@ KEEP_RETRYING = ("java/", "librdkafka/", "kafka-python/")
 MARGIN_FACTOR, MARGIN_SECONDS, MARGIN_RECORDS_PER_SCHEDULE = 2, 5, 3
 
 
-def broken_guarantees(outcome: Outcome) -> Iterator[str]:
+def broken_guarantees(outcome: Outcome, may_session_expire: bool = False) -> Iterator[str]:
     for name, tally in outcome.producers.items():
-        if tally.lost and tally.acks != "0":
+        if tally.lost and tally.acks not in (("0", "1") if may_session_expire else ("0",)):
             yield f"{name} lost {tally.lost} acknowledged records of {tally.sent}"
         if name == IDEMPOTENT and (tally.duplicated or tally.reordered):
             yield f"{name} is idempotent, but duplicated {tally.duplicated} records and reordered {tally.reordered}"

@@ -32,6 +32,10 @@ class VerdictTest(unittest.TestCase):
                                        ("java/all", "duplicated", True), ("java/all", "reordered", True), ("java/1", "reordered", False)):
             self.assertEqual(any(verdict.broken_guarantees(outcome_of(name, **{count: 1}))), is_broken, (name, count))
 
+    def test_an_expired_session_excuses_only_acks_1(self) -> None:
+        self.assertFalse(any(verdict.broken_guarantees(outcome_of("sarama/1", lost=1), may_session_expire=True)))
+        self.assertTrue(any(verdict.broken_guarantees(outcome_of("sarama/all", lost=1), may_session_expire=True)))
+
     def test_a_demotion_for_an_unknown_cause_is_false(self) -> None:
         lines = ["Demoting broker 1 because its disk does not respond", "Demoting broker 1 because of something new"]
         self.assertEqual(list(verdict.false_demotions(Outcome({}, lines))), lines[1:])

@@ -104,7 +104,7 @@ class Site:
         for client in self.clients.values():
             client.stop()
 
-    def verify(self, ordered=()):
+    def verify(self, ordered=(), has_session_expired=False):
         """Checks the stored records. In the partitions `ordered`, even producers without idempotence must have no duplicate."""
         self.stop_clients()
         for name in [name for name in PRODUCERS if name in self.clients]:
@@ -113,7 +113,7 @@ class Site:
             acked = [value for events in producer.progress.values() for _, value in events]
             lost = [value for value in acked if repr(value) not in stored]
             self.results.append(f"{name} lost {len(lost)} of {len(acked)}" + (f" in {max(lost) - min(lost):.1f} s" if lost else ""))
-            self.check(not lost or name == "acks-1", f"the producer {name} loses no record")
+            self.check(not lost or (name == "acks-1" and has_session_expired), f"the producer {name} loses no record")
             self.check(not producer.errors, f"the producer {name} has no errors, such as {producer.errors[:1]}")
             records = sorted((*place, float(value)) for value, places in stored.items() for place in places)
             for partition in range(PARTITIONS) if name == "idempotent" else ordered:
@@ -184,7 +184,7 @@ def silent_leader(site):
     site.start(*PRODUCERS, consumer={})
     with stopped(site.nodes[1]):
         site.measure_waits()
-    site.verify(ordered=(1, 2))
+    site.verify(ordered=(1, 2), has_session_expired=True)
 
 
 def resets_new_clients(node):
@@ -209,7 +209,7 @@ def cut_off_leader(site):
             site.check(resets_new_clients(site.nodes[1]), "broker 1 resets new connections")
     site.expect(site.nodes[1].is_ready, "broker 1 is ready again")
     site.expect_in_sync()
-    site.verify(ordered=(1, 2))
+    site.verify(ordered=(1, 2), has_session_expired=True)
 
 
 @case(has_network=True)
@@ -219,7 +219,7 @@ def short_cut(site):
     with site.network.cut([(1, 2), (1, 3)]):
         time.sleep(4)
     site.expect_progress(after_seconds=5)
-    site.verify()
+    site.verify(ordered=range(PARTITIONS))
 
 
 @case(has_controller=True)

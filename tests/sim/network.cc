@@ -128,6 +128,8 @@ class SimChannel final : public net::Channel {
   explicit SimChannel(std::shared_ptr<End> end) : end_(std::move(end)) {}
   ~SimChannel() override { end_->close(); }
 
+  void set_spared(bool is_spared) override { end_->is_spared = is_spared; }
+
   base::Result<net::IoStatus> try_read(std::span<std::uint8_t> into) override {
     if (!end_->inbox.empty()) return net::IoStatus{.bytes = end_->take(into)};
     if (end_->is_reset || end_->is_ended) return net::IoStatus{.is_closed = true};
@@ -198,11 +200,15 @@ class SimAcceptor final : public net::Acceptor {
     for (auto& client : waiting_) client->reset();
     waiting_.clear();
   }
-  void disconnect_all() override {
+  void disconnect_all(bool keeps_spared) override {
     for (const auto& client : std::exchange(waiting_, {})) client->reset();
     for (const auto& accepted : std::exchange(accepted_ends_, {})) {
       const auto end = accepted.lock();
       if (!end || !end->peer) continue;
+      if (keeps_spared && end->is_spared) {
+        accepted_ends_.push_back(end);
+        continue;
+      }
       end->peer->reset();
       end->reset();
     }

@@ -63,6 +63,7 @@ struct End : std::enable_shared_from_this<End> {
   std::size_t out_bytes = 0;
   base::MonoTime last_due{};
   bool is_ended = false;   // The peer has closed.
+  bool is_spared = false;  // See net::Channel::set_spared().
   bool is_reset = false;   // The connection was lost.
   bool is_closed = false;  // By this side.
   bool is_gone = false;    // With its process.

@@ -81,7 +81,9 @@ aio::Task<> Producer::send_window() {
     if (leader > 0) co_await send_all(leader, window);
     if (is_done()) break;
     co_await client_.refresh(options_.topic);
-    if (options_.is_losable && leader > 0) co_return;
+    const bool may_resend =
+        options_.resends_if_refused && std::ranges::none_of(window->batches, &Batch::may_be_stored);
+    if (options_.is_losable && leader > 0 && !may_resend) co_return;
     co_await client_.pause(base::milliseconds(100));
   }
   constexpr std::uint64_t kRepeatedOneIn = 10;
@@ -107,6 +109,7 @@ aio::Task<> Producer::send_all(int broker, std::shared_ptr<Window> window) {
 }
 
 aio::Task<> Producer::send(Producer* self, int broker, std::shared_ptr<Window> window, std::size_t index) {
+  window->batches[index].may_be_stored = true;
   const auto answer = co_await self->produce(broker, window->partition, window->batches[index]);
   if (answer) self->take_answer(*window, index, *answer);
   if (--window->waiting == 0) self->client_.reactor().post([window] { window->all_answered.set(true); });
@@ -115,7 +118,7 @@ aio::Task<> Producer::send(Producer* self, int broker, std::shared_ptr<Window> w
 aio::Task<base::Result<kafka::ProduceResponse>> Producer::produce(int broker, int partition,
                                                                   const Batch& batch) {
   kafka::ProduceRequest request;
-  request.acks = options_.is_losable ? 1 : -1;
+  request.acks = options_.is_losable ? options_.losable_acks : std::int16_t{-1};
   request.timeout_ms = 1000;
   auto& topic = request.topic_data.emplace_back();
   topic.name = options_.topic;
@@ -142,6 +145,7 @@ void Producer::take_answer(Window& window, std::size_t index, const kafka::Produ
       history_.acked(partition, batch.values[i], batch.offset + static_cast<std::int64_t>(i));
     return;
   }
+  if (code == ErrorCode::kNotLeaderOrFollower) batch.may_be_stored = false;
   if (kafka::is_retriable(code)) return;
   // One that overtook a batch before it, which is sent again too.
   const auto is_before = [&](const Batch& other) {

@@ -31,6 +31,9 @@ struct ProducerOptions {
   bool is_losable = false;
   bool expects_no_loss = false;  // Even with acks=1, every acknowledged record must survive.
   std::size_t key_bytes = 0;
+  std::int16_t losable_acks = 1;  // A producer without an ID uses this.
+  // NOT_LEADER_OR_FOLLOWER makes it send the batch again, as librdkafka does. No value may be stored twice.
+  bool resends_if_refused = false;
 };
 
 class Producer {
@@ -51,7 +54,8 @@ class Producer {
     std::vector<History::Value> values;
     kafka::RecordsRef records;
     bool is_done = false;
-    std::int64_t offset = -1;  // Once it is acknowledged.
+    bool may_be_stored = false;  // It was sent, and no response has shown that it is in no log.
+    std::int64_t offset = -1;    // Once it is acknowledged.
   };
   // The batches of one partition that are under way, and the answers that are still to come.
   struct Window {

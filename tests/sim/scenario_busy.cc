@@ -1,5 +1,6 @@
 // Nothing crashes: links are full, processes pause, disks are slow, leaders move and brokers restart. No
-// acknowledged acks=1 record may be lost, and a broker that is only busy may be neither demoted nor isolated.
+// acknowledged acks=1 record may be lost, none that was refused may be stored, and a broker that is only busy
+// may be neither demoted nor isolated.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -23,7 +24,7 @@ class BusyScenario {
   Outcome run() {
     for (auto& host : cluster_.hosts) cluster_.start_host(host->id());
     cluster_.start_clients();
-    for (int i = 0; i < 2; ++i) start_producer(base::milliseconds(300), 0);
+    for (const std::int16_t acks : {1, 1, -1}) start_producer(base::milliseconds(300), 0, acks);
     int events = 0;
     for (; events < 3 && !cluster_.has_failed(); ++events) {
       expect_within(cluster_, [this] { return is_settled(); }, kPatience, "the cluster settles");
@@ -56,7 +57,7 @@ class BusyScenario {
     return result;
   }
 
-  Producer& start_producer(base::Duration pause_max, std::size_t key_bytes) {
+  Producer& start_producer(base::Duration pause_max, std::size_t key_bytes, std::int16_t acks = 1) {
     Client& client =
         *clients_.emplace_back(std::make_unique<Client>(cluster_.network, "client", cluster_.options.nodes));
     client.set_timeout(base::seconds(30));
@@ -67,7 +68,9 @@ class BusyScenario {
         .pause_max = pause_max,
         .is_losable = true,
         .expects_no_loss = true,
-        .key_bytes = key_bytes};
+        .key_bytes = key_bytes,
+        .losable_acks = acks,
+        .resends_if_refused = true};
     producers_.emplace_back(std::make_unique<Producer>(client, cluster_.history, settings))->start();
     return *producers_.back();
   }
@@ -108,22 +111,7 @@ class BusyScenario {
     cluster_.start_host(host.id());
   }
 
-  static bool is_replicated(Host& host) {
-    bool result = true;
-    replication::ReplicaManager& replicas = *host.run()->parts().services.replicas;
-    for (std::size_t lane = 0; lane < replicas.reactor_count(); ++lane)
-      replicas.set(lane).for_each([&](const auto& partition) {
-        result &= partition.role() != replication::Role::kLeader ||
-                  partition.is_committed(partition.log_end_offset());
-      });
-    return result;
-  }
-
   void restart_all() {
-    const auto are_replicated = [this] {
-      return std::ranges::all_of(cluster_.hosts, [](auto& host) { return is_replicated(*host); });
-    };
-    expect_within(cluster_, are_replicated, kPatience, "the followers catch up");
     for (auto& host : cluster_.hosts) host->stop();
     expect_within(
         cluster_, [this] { return std::ranges::none_of(cluster_.hosts, &Host::is_running); }, kPatience,
@@ -132,17 +120,16 @@ class BusyScenario {
     for (auto& host : cluster_.hosts) cluster_.start_host(host->id());
   }
 
-  // Records that a frozen leader has acknowledged but not replicated are lost, unless acks=all is forced.
+  // Kafka keeps a leader for at least 7 s, because its last heartbeat is up to 2 s old. After that, records
+  // that the leader has not replicated are lost unless acks=all is forced.
   void freeze_or_cut_off(Host& host) {
     const bool is_forced = cluster_.options.topic_configs.contains(kafka::kForceAcksAllConfig);
-    if (!is_forced)
-      expect_within(cluster_, [&host] { return is_replicated(host); }, kPatience, "the followers catch up");
-    if (is_forced && cluster_.random().below(2) == 0) {
+    if (cluster_.random().below(2) == 0) {
       cut_off(cluster_, host.id());
     } else {
       host.pause();
     }
-    cluster_.run_for(base::milliseconds(1500) + cluster_.some_time(base::seconds(4)));
+    cluster_.run_for(base::seconds(1) + cluster_.some_time(base::seconds(is_forced ? 11 : 5)));
     if (host.is_paused()) host.resume();
     cluster_.network.heal();
     cluster_.run_for(base::seconds(3));

@@ -70,6 +70,8 @@ class Links:
         with contextlib.ExitStack() as stack:
             for source, target in itertools.permutations(self.hosts, 2):
                 if node in (source, target):
-                    rule = f"INPUT -s {self.hosts[source]} -j DROP"
-                    stack.enter_context(self._changed(target, f"iptables -w -A {rule}", f"iptables -w -D {rule}"))
+                    # No device has this address, so the bridge floods the packets and every node ignores them.
+                    entry = f"{self.hosts[target]} dev net0"
+                    stack.enter_context(self._changed(source, f"ip neigh replace {entry} lladdr 02:00:00:00:00:00 nud permanent",
+                                                      f"ip neigh del {entry}"))
             yield

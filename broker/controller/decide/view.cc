@@ -73,11 +73,17 @@ PartitionChange ControllerView::start_change(const Topic& topic, const TopicRule
   if (!resting.is_empty() || !demoted.empty()) {
     change.rests = [*this](std::int32_t id) { return resting.contains(kafka::NodeId(id)) || is_demoted(id); };
   }
+  bool has_handed_over = false;
   if (partition.leader == movement.leaving) {
-    handovers.prefer_ready(change);
-  } else if (partition.leader != movement.lossy &&
-             demotions.can_hand_over(image, kafka::NodeId(partition.leader))) {
+    has_handed_over = handovers.prefer_ready(change);
+  } else if (partition.leader != movement.lossy && demotions.must_hand_over(image, change)) {
     change.handovers = &handovers;
+  }
+  if (change.isr.empty() && !rules.is_unclean_allowed && !has_handed_over && !movement.has_crashed) {
+    const std::vector<std::int32_t>& known = partition.last_known_elr;
+    const std::int32_t last =
+        partition.leader == kNoLeader && known.size() == 1 ? known.front() : partition.leader;
+    if (demotions.may_be_marked(image, last, change)) change.awaited_leader = last;
   }
   return change;
 }

@@ -84,6 +84,7 @@ struct Movement {
   std::optional<std::int32_t> leaving{};   // Leaves the ISRs and leads nothing.
   std::optional<std::int32_t> arriving{};  // May lead, although the image still says that it is fenced.
   std::optional<std::int32_t> lossy{};     // As leaving, and is not eligible either.
+  bool has_crashed = false;                // The crash of `leaving` is proved, so no election waits for it.
   bool is_clean = false;                   // Elects nobody uncleanly, whatever the configs allow.
 };
 

@@ -98,11 +98,15 @@ class Produce {
     } else {
       if (!refused_.empty()) context_.services.replicas->note_refused(context_.reactor, refused_);
       context_.partition_lane = replication::common_owner(*context_.services.replicas, batch_.items);
+      // The first write of a connection may wait in a marked partition before any response can say so.
+      if (context_.spared_until != nullptr && !*context_.spared_until)
+        *context_.spared_until = base::MonoTime::max();
       co_await ReplicaWaits::wait(context_.services.replica_waits, context_.reactor, *image_, batch_.items,
                                   batch_.client);
       const std::vector<AppendOutcome> outcomes =
           co_await context_.services.replicas->produce(context_.reactor, std::move(batch_));
       for (std::size_t i = 0; i < outcomes.size(); ++i) fill(rows_[i], outcomes[i]);
+      if (context_.spared_until != nullptr) spare_if_marked(outcomes, **context_.spared_until);
     }
     count_errors();
     co_return reply();
@@ -126,6 +130,14 @@ class Produce {
     return request_.transactional_id &&
            may(context_, Operation::kWrite, security::ResourceKind::kTransactionalId,
                *request_.transactional_id);
+  }
+
+  void spare_if_marked(const std::vector<AppendOutcome>& outcomes, base::MonoTime& until) const {
+    if (std::ranges::any_of(outcomes, &AppendOutcome::is_marked)) {
+      until = context_.reactor.now() + replication::MarkedPartitions::kLifetime;
+    } else if (until == base::MonoTime::max()) {
+      until = base::MonoTime::min();
+    }
   }
 
   Reply refuse_and_disconnect() {

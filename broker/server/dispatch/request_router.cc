@@ -188,7 +188,7 @@ std::string_view RequestRouter::why_refused(const net::Session& session, kafka::
   if (handlers::is_restoring(services_) && handlers::waits_for_restore(key, client_id))
     return "the restore has not completed";
   // ApiVersions is checked after its handler has identified the client.
-  if (is_isolated() && key != kafka::ApiKey::kApiVersions &&
+  if (is_isolated(session) && key != kafka::ApiKey::kApiVersions &&
       !is_served_while_isolated(session, key, client_id))
     return "this broker is isolated";
   return {};
@@ -225,7 +225,7 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
     requests_refused.add();
     log.debug("Closing connection {} from {} on a {} request: {}", session.id, session.peer_host,
               kafka::api_name(handler->key), why);
-    co_return closing(is_isolated());
+    co_return closing(is_isolated(session));
   }
   handlers::RequestContext context{.api_key = handler->key,
                                    .api_version = version,
@@ -239,6 +239,7 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
                                    .frame = std::move(frame.owner),
                                    .software = session.software,
                                    .refresh_prompted_at = &session.refresh_prompted_at,
+                                   .spared_until = &session.spared_until,
                                    .is_timed = session.busy.has_value(),
                                    .implicit_session = &session.implicit_session,
                                    .reserved = &frame.reserved};
@@ -267,13 +268,14 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
   if (handler->key == kafka::ApiKey::kApiVersions) {
     session.software = context.software;
     session.refresh_prompted_at = reactor.now();
-    reply.must_close |= is_isolated() && !is_served_while_isolated(session, handler->key, context.client_id);
+    reply.must_close |=
+        is_isolated(session) && !is_served_while_isolated(session, handler->key, context.client_id);
   }
   if (!has_quotas) session.busy.reset();
   const auto wait =
       has_quotas ? throttle(*quotas_, session, context, frame.bytes.size(), reply) : base::Duration{};
   if (reply.must_close) requests_refused.add();
-  if (reply.must_close) co_return closing(is_isolated());
+  if (reply.must_close) co_return closing(is_isolated(session));
   if (reply.is_silent) co_return net::Response{.throttle = wait, .partition_lane = context.partition_lane};
   net::Response response = framed(handler->key, version, header->correlation_id, std::move(reply));
   response.throttle = wait;

@@ -40,8 +40,12 @@ class RequestRouter final : public net::RequestSink {
   // All outlive the router. Without `quotas` no client is throttled. While `is_isolated` is set, clients are
   // disconnected.
   explicit RequestRouter(handlers::Services& services, security::ClientQuotas* quotas = nullptr,
-                         const std::atomic<bool>* is_isolated = nullptr)
-      : services_(services), quotas_(quotas), is_isolated_(is_isolated) {}
+                         const std::atomic<bool>* is_isolated = nullptr,
+                         const std::atomic<bool>* has_lost_session = nullptr)
+      : services_(services),
+        quotas_(quotas),
+        is_isolated_(is_isolated),
+        has_lost_session_(has_lost_session) {}
 
   bool is_pipelined(base::ByteSpan frame) const override;
   bool is_of_node(base::ByteSpan frame) const override;
@@ -50,7 +54,11 @@ class RequestRouter final : public net::RequestSink {
                                   net::Frame frame) override;
 
  private:
-  bool is_isolated() const { return is_isolated_ != nullptr && *is_isolated_; }
+  // A producer of a marked partition is served for as long as this broker may still be its leader.
+  bool is_isolated(const net::Session& session) const {
+    const std::atomic<bool>* flag = session.is_spared ? has_lost_session_ : is_isolated_;
+    return flag != nullptr && *flag;
+  }
   // Returns why the connection is closed instead of serving the request, or an empty string.
   std::string_view why_refused(const net::Session& session, kafka::ApiKey key,
                                const std::optional<std::string>& client_id);
@@ -58,6 +66,7 @@ class RequestRouter final : public net::RequestSink {
   handlers::Services& services_;
   security::ClientQuotas* const quotas_;
   const std::atomic<bool>* const is_isolated_;
+  const std::atomic<bool>* const has_lost_session_;
   RequestCosts costs_;
   TurnQueue long_requests_;
   MarkerSenders marker_senders_;

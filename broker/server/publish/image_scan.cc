@@ -128,6 +128,9 @@ void ImageScan::look_at(const base::Uuid& id) {
       changes_.hosted.push_back({std::move(replica), *settings});
     } else if (is_hosted(was, viewer_.self)) {
       changes_.removed.push_back({id, kafka::PartitionId(index)});
+      if (is != nullptr && was->leader == viewer_.self.value())
+        changes_.successions.push_back(
+            {changes_.removed.back(), kafka::NodeId(is->leader), kafka::LeaderEpoch(is->leader_epoch)});
     }
   }
   if (!is_here_already && !settings) cleared_topics_.push_back(id);

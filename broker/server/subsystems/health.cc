@@ -1,5 +1,6 @@
 #include "broker/server/subsystems/health.h"
 
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -33,7 +34,7 @@ base::Result<> HealthSubsystem::open() {
       .check_lane = [this](std::size_t lane,
                            const health::Response& requests) { return check_lane(lane, requests); },
       .disk_activity = [&environment] { return environment.disk_activity(); },
-      .disconnect_clients = [this] { listeners_.disconnect_clients(); }};
+      .disconnect_clients = [this](bool spares_marked) { listeners_.disconnect_clients(spares_marked); }};
   if (node().is_broker) add_broker_parts(parts);
   reporter_ = std::make_unique<health::Reporter>(std::move(parts));
   return {};
@@ -57,10 +58,35 @@ void HealthSubsystem::add_broker_parts(health::Reporter::Parts& parts) {
                                                        bool is_in_doubt) {
     const base::MonoTime now = node().environment->health().now();
     lease.renew(contact.confirmed_at(now), now, is_in_doubt);
+    confirm_marks(contact.confirmed_marks());
     if (node().is_ready) isolation_.check_soon(contact.is_cut_off(now - lease.duration()));
   };
+  parts.add_marks = std::bind_front(&HealthSubsystem::add_marks, this);
+  replicas.marks().require_confirmation(
+      [this] { node().environment->health().post([this] { reporter_->report_soon(); }); });
   node().services.refresh_prompts = &prompts_;
   reconfigure(node().properties);
+}
+
+void HealthSubsystem::add_marks(health::Report& report, std::int64_t voters_version) {
+  replication::MarkedPartitions& marks = node().services.replicas->marks();
+  report.marks_version = marks.expire(node().environment->health().now());
+  if (report.marks_version == voters_version) return;
+  const replication::MarkedPartitions::List list = marks.list();
+  report.marks_version = list.version;
+  report.has_marks = true;
+  for (const replication::PartitionKey& key : list.keys) {
+    if (report.marks.empty() || report.marks.back().topic_id != key.topic_id)
+      report.marks.emplace_back().topic_id = key.topic_id;
+    report.marks.back().partitions.push_back(key.partition.value());
+  }
+}
+
+void HealthSubsystem::confirm_marks(std::int64_t version) {
+  replication::ReplicaManager& replicas = *node().services.replicas;
+  if (!replicas.marks().confirm(version)) return;
+  for (std::size_t lane = 0; lane < replicas.reactor_count(); ++lane)
+    replicas.set(lane).reactor().post([&set = replicas.set(lane)] { set.check_lease(); });
 }
 
 health::Reporter::LaneReport HealthSubsystem::check_lane(std::size_t lane, const health::Response& requests) {
@@ -89,8 +115,9 @@ health::Reporter::LaneReport HealthSubsystem::check_lane(std::size_t lane, const
 
 void HealthSubsystem::reconfigure(const base::Properties& in_effect) {
   replication::ReplicaManager& replicas = *node().services.replicas;
-  replicas.lease().configure(health::limits_of(in_effect).lease,
-                             base::milliseconds(replicas.config().replica_fetch_wait_max_ms()));
+  const health::Limits limits = health::limits_of(in_effect);
+  isolation_.set_session_timeout(limits.session);
+  replicas.lease().configure(limits.lease, base::milliseconds(replicas.config().replica_fetch_wait_max_ms()));
   if (health::HealthConfig config; config.load(in_effect)) prompts_clients_ = config.prompts_clients();
 }
 

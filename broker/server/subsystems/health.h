@@ -30,6 +30,8 @@ class HealthSubsystem final : public Subsystem {
  private:
   void add_broker_parts(health::Reporter::Parts& parts);
   health::Reporter::LaneReport check_lane(std::size_t lane, const health::Response& requests);
+  void add_marks(health::Report& report, std::int64_t voters_version);
+  void confirm_marks(std::int64_t version);
   void prompt_clients(kafka::NodeId silent);
   aio::Task<net::HttpReply> check();
 
@@ -41,7 +43,8 @@ class HealthSubsystem final : public Subsystem {
   std::unique_ptr<health::PeerProber> prober_;  // It is null unless a broker has a reporter.
   health::PeerProber::Peers peers_;
   std::atomic<kafka::Offset> applied_offset_ = kafka::kNoOffset;
-  IsolationWatch isolation_{node(), [this] { listeners_.disconnect_clients(); }};
+  IsolationWatch isolation_{node(),
+                            [this](bool spares_marked) { listeners_.disconnect_clients(spares_marked); }};
   handlers::RefreshPrompts prompts_;
   bool prompts_clients_ = true;
   std::unique_ptr<health::Reporter> reporter_;  // It is null unless fast failover is enabled.

@@ -14,6 +14,9 @@ namespace {
 
 // After a pause of the whole process, the peers get this long to be heard again.
 constexpr base::Duration kIsolationConfirmTime = base::milliseconds(400);
+// If this node was the active controller, its successor starts the session about this long after the
+// suspicion.
+constexpr base::Duration kSessionStartDelay = base::seconds(2);
 
 // Returns when the lane last heard from a leader or an in-sync follower, or nullopt if it expects neither.
 std::optional<base::MonoTime> last_peer_contact(replication::ReplicaManager& replicas, std::size_t lane) {
@@ -64,12 +67,15 @@ aio::Task<> IsolationWatch::check() {
   if (!is_suspect_.exchange(is_cut_off)) suspect_since_ = now;
   is_checking_ = false;
   const bool is_isolated = is_cut_off && now - suspect_since_ >= kIsolationConfirmTime;
+  const bool has_lost_session =
+      is_isolated && now - suspect_since_ >= session_timeout_.load() + kSessionStartDelay;
+  if (!node_.has_lost_session.exchange(has_lost_session) && has_lost_session) disconnect_clients_(false);
   if (node_.is_isolated.exchange(is_isolated) == is_isolated) co_return;
   if (!is_isolated) {
     log.info("Broker {} is no longer isolated, and accepts clients again", node_.id().value());
     co_return;
   }
-  disconnect_clients_();
+  disconnect_clients_(true);
   log.warn(
       "Broker {} is isolated: it reaches neither the metadata quorum nor the other replicas. It closes "
       "client connections until it does. Check the other nodes and the network between them",

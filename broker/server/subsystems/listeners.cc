@@ -135,9 +135,9 @@ aio::Task<> ListenerSubsystem::accept_clients() {
   });
 }
 
-void ListenerSubsystem::disconnect_clients() {
+void ListenerSubsystem::disconnect_clients(bool spares_marked) {
   if (!node().is_ready) return;  // Another reactor may still be adding listeners.
-  for (const auto& listener : broker_listeners_) listener->disconnect_all();
+  for (const auto& listener : broker_listeners_) listener->disconnect_all(spares_marked);
 }
 
 aio::Task<> ListenerSubsystem::stop_broker_listeners() {

@@ -32,8 +32,8 @@ class ListenerSubsystem final : public Subsystem {
   aio::Task<base::Result<>> bind_broker_listeners();
   aio::Task<> accept_clients();
   aio::Task<> stop_broker_listeners();
-  // Any thread may call this.
-  void disconnect_clients();
+  // Any thread may call this. See net::Channel::set_spared() for `spares_marked`.
+  void disconnect_clients(bool spares_marked);
 
  private:
   // Call it on the reactor that accepts.
@@ -44,7 +44,7 @@ class ListenerSubsystem final : public Subsystem {
   MetricsSubsystem& metrics_;
   security::ConnectionQuotas quotas_{security_.quota_config(), security_.quotas()};
   std::atomic<std::size_t> client_connections_max_ = 0;  // This is the current max.connections.
-  RequestRouter router_{node().services, &security_.quotas(), &node().is_isolated};
+  RequestRouter router_{node().services, &security_.quotas(), &node().is_isolated, &node().has_lost_session};
   handlers::Services controller_services_;
   RequestRouter controller_router_{controller_services_};
   std::vector<std::unique_ptr<net::Listener>> broker_listeners_;

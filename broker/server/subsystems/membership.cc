@@ -139,8 +139,12 @@ aio::Task<> MembershipSubsystem::controlled_shutdown() {
   if (node().services.replicas->has_failed())
     lifecycle_->set_lost_directories({uses_.storage.logs().meta().directory_id});
   if (!node().metadata_config.controlled_shutdown() || node().metadata->has_failed()) co_return;
-  if (!co_await lifecycle_->controlled_shutdown(kControlledShutdownMax))
+  if (!co_await lifecycle_->controlled_shutdown(kControlledShutdownMax)) {
     log.warn("Controlled shutdown did not complete; shutting down anyway");
+    co_return;
+  }
+  constexpr base::Duration kDrainMax = base::seconds(2);
+  co_await node().services.replicas->drain_writes(node().control(), kDrainMax);
 }
 
 aio::Task<> MembershipSubsystem::stop_background_work() {

@@ -42,8 +42,9 @@ struct NodeContext {
   metadata::BrokerLifecycle* lifecycle = nullptr;
 
   std::atomic<bool> is_ready = false;
-  std::atomic<bool> is_isolated = false;  // IsolationWatch sets it.
-  bool is_start_given_up = false;         // Only the control reactor uses these two.
+  std::atomic<bool> is_isolated = false;       // IsolationWatch sets it.
+  std::atomic<bool> has_lost_session = false;  // It has been isolated for longer than its session timeout.
+  bool is_start_given_up = false;              // Only the control reactor uses these two.
   bool is_stopping = false;
 
   // Loads and validates the configs of the node and of all subsystems. ERRORS: kInvalidArgument.

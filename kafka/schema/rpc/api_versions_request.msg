@@ -16,6 +16,12 @@ request ApiVersionsRequest key=18 valid=0-5 flexible=3+
     HeardLeaders []BrokerWait 3+ tag=10001@3+ ignorable
     CanHandOver bool 3+ default=false tag=10002@3+ ignorable
     ReadyHandovers []int64 3+ tag=10003@3+ ignorable
+    MarksVersion int64 3+ default=-1 tag=10004@3+ ignorable
+    HasMarks bool 3+ default=false tag=10005@3+ ignorable
+    Marks []MarkedTopic 3+ tag=10006@3+ ignorable
+      TopicId uuid 3+
+      Partitions []int32 3+
   struct BrokerWait 3+
     BrokerId int32 3+
     Ms int32 3+
+    MarksVersion int64 3+ default=-1 tag=10000@3+ ignorable

@@ -25,3 +25,5 @@ response ApiVersionsResponse key=18 valid=0-5 flexible=3+
     PartitionIndex int32 3+
     LeaderEpoch int32 3+
     SuccessorId int32 3+
+  MarksVersion int64 3+ default=-1 tag=10004@3+ ignorable
+  LeadsMarkedPartitions bool 3+ default=false tag=10005@3+ ignorable

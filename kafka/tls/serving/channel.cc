@@ -115,6 +115,7 @@ class TlsChannel final : public Channel {
 
   void shut_down_writes() override { inner_->shut_down_writes(); }
   void abort() override { inner_->abort(); }
+  void set_spared(bool is_spared) override { inner_->set_spared(is_spared); }
 
   bool detach() override {
     if ((state_ != State::kOpen && state_ != State::kPlain) || !inner_->detach()) return false;

@@ -30,7 +30,7 @@ TEST(SocketRegistry, ResetsAcceptedConnectionsAndThoseInTheBacklog) {
   SocketRegistry registry;
   registry.set_listener(listener);
   registry.add(accepted);
-  registry.disconnect_all();
+  registry.disconnect_all(false);
   for (const int end : {clients[0], clients[1], accepted}) {
     char byte = 0;
     EXPECT_EQ(::read(end, &byte, 1), -1);

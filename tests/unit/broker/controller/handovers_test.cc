@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "broker/metadata/broker_ids.h"
@@ -11,28 +12,46 @@ namespace penstock::metadata::handovers_test {
 // Broker 3 leads the partition, and broker 1 is the active controller.
 class Handover : public ControllerFixture {
  protected:
-  Handover() : epochs_(start_brokers(4)) {
+  Handover() : ControllerFixture(with_one_voter()), epochs_(start_brokers(4)) {
     create_on("orders", {3, 2, 1});
     for (const auto& [id, epoch] : epochs_) {
       reports_[id].node_id = id;
       reports_[id].incarnation_id = {1, 1};
       reports_[id].write_latency_ms = 0;
       reports_[id].can_hand_over = true;
+      reports_[id].marks_version = 0;
+      reports_[id].has_marks = true;
     }
     pass(base::seconds(1));
+  }
+
+  static ControllerOptions with_one_voter() {
+    ControllerOptions result = options();
+    result.quorum = [] { return QuorumStanding{.voters = {{kafka::NodeId(1), true}}}; };
+    return result;
   }
 
   void pass(base::Duration time = health::kReportInterval) {
     for (const base::MonoTime end = now_ + time; now_ < end;) {
       now_ += health::kReportInterval;
       for (auto& [id, report] : reports_) {
-        beat(id, epochs_.at(id), id == stopping_);
+        beat(id, epochs_.at(id), id == stopping_ || also_stopping_.contains(id));
         ASSERT_TRUE(controller_.demotions().reports().record(report, controller_.image(), now_));
         controller_.notice(report, now_);
         report.ready_handovers.clear();
       }
       for (DueWork work; !(work = controller_.due_work(at())).records.empty();) apply(work.records);
     }
+  }
+  void mark(std::int32_t broker) {
+    reports_[broker].marks = {{controller_.image().topic("orders")->id, {0}}};
+    ++reports_[broker].marks_version;
+    pass();
+  }
+  // Stops the reports and heartbeats of broker 3, which the other brokers report as silent.
+  void silence_leader(std::int64_t marks_version) {
+    reports_.erase(3);
+    for (auto& [id, report] : reports_) report.silent_brokers = {{3, 2000, marks_version}};
   }
   std::int32_t leader() { return partition("orders").leader; }
   std::vector<health::Handover> requests() {
@@ -75,6 +94,7 @@ class Handover : public ControllerFixture {
   std::map<std::int32_t, std::int64_t> epochs_;
   std::map<std::int32_t, health::Report> reports_;
   std::int32_t stopping_ = 0;
+  std::set<std::int32_t> also_stopping_;
 };
 
 TEST_F(Handover, AReassignmentExpandsTheIsrAndThenWaits) {
@@ -175,6 +195,54 @@ TEST_F(Handover, AStalledLeaderWaitsUnlessItsDiskHangs) {
   reports_[3].disk_wait_ms = 8000;
   pass();
   EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(Handover, ASilentLeaderKeepsOnlyItsMarkedPartitionsUntilItsSessionExpires) {
+  create_on("other", {3, 2, 1});
+  mark(3);
+  silence_leader(1);
+  pass(base::seconds(3));
+  EXPECT_EQ(partition("other").leader, 2);
+  pass(base::seconds(5));
+  EXPECT_EQ(leader(), 3);
+  pass(base::seconds(2));
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(Handover, AMarkThatOnlyAnotherVoterHasKeepsTheLeader) {
+  silence_leader(1);
+  pass(base::seconds(8));
+  EXPECT_EQ(leader(), 3);
+}
+
+TEST_F(Handover, TheMarkOfThePreviousLeaderStillCounts) {
+  mark(2);
+  silence_leader(0);
+  pass(base::seconds(8));
+  EXPECT_EQ(leader(), 3);
+}
+
+TEST_F(Handover, AHungLeaderHandsOverAMarkedPartition) {
+  mark(3);
+  reports_[3].reactor_stall_ms = reports_[3].disk_wait_ms = 10'000;
+  pass(base::seconds(55));
+  EXPECT_EQ(leader(), 3);
+  pass(base::seconds(10));
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(Handover, AMarkedPartitionIsHandedOverWhenAllBrokersStop) {
+  mark(3);
+  stopping_ = 3;
+  also_stopping_ = {2, 4};
+  pass(base::seconds(2));
+  also_stopping_.insert(1);
+  pass(base::seconds(3));
+  EXPECT_EQ(leader(), 3);
+  for (const health::Handover& request : requests()) reports_[3].ready_handovers.push_back(request.id);
+  controller_.notice(reports_[3], now_);
+  EXPECT_TRUE(beat(3, epochs_.at(3), true).should_shut_down);
+  EXPECT_EQ(leader(), 1);
 }
 
 TEST_F(Handover, AStallOfAWholeSessionEndsTheWait) {

@@ -38,6 +38,18 @@ TEST_F(Contact, AResponseCountsOnceItsMetadataIsApplied) {
   EXPECT_EQ(contact_.confirmed_at(at(9)), at(5));
 }
 
+TEST_F(Contact, MarksCountWhileAMajorityHasThem) {
+  contact_.on_marks(voters_[0], 7);
+  EXPECT_EQ(contact_.confirmed_marks(), -1);
+  contact_.on_marks(voters_[1], 5);
+  respond(1, 5, 10);
+  EXPECT_EQ(contact_.confirmed_marks(), 5);
+  contact_.on_marks(voters_[1], -1);
+  EXPECT_EQ(contact_.confirmed_marks(), -1) << "The voter has restarted.";
+  contact_.on_ignored(voters_[2]);
+  EXPECT_EQ(contact_.confirmed_marks(), 7) << "Kafka's voters replace no leader on suspicion.";
+}
+
 TEST_F(Contact, OnlyRefusalsShowThatTheQuorumIsDown) {
   contact_.on_failure(voters_[0], true);
   contact_.on_failure(voters_[1], false);

@@ -24,7 +24,9 @@ class QueuedAcceptor final : public Acceptor {
   base::Result<> listen() override { return {}; }
   void accept(std::size_t, Accepted accepted) override { next = std::move(accepted); }
   void close() override { next = nullptr; }
-  void disconnect_all() override { ADD_FAILURE() << "The test does not expect a disconnect."; }
+  void disconnect_all(bool keeps_spared) override {
+    ADD_FAILURE() << "The test does not expect a disconnect.";
+  }
   std::uint16_t port() const override { return 9092; }
   Accepted next;
 };

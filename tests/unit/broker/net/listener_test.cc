@@ -54,7 +54,9 @@ class ByHandAcceptor final : public Acceptor {
   base::Result<> listen() override { return {}; }
   void accept(std::size_t, Accepted accepted) override { accepted_ = std::move(accepted); }
   void close() override { accepted_ = nullptr; }
-  void disconnect_all() override { ADD_FAILURE() << "The test does not expect a disconnect."; }
+  void disconnect_all(bool keeps_spared) override {
+    ADD_FAILURE() << "The test does not expect a disconnect.";
+  }
   std::uint16_t port() const override { return 9092; }
   void connect(const std::shared_ptr<Peer>& peer) {
     std::exchange(accepted_, nullptr)(std::make_unique<PeerChannel>(peer));

@@ -67,6 +67,31 @@ class IsrTest : public ::testing::Test {
   std::unique_ptr<Partition> partition_;
 };
 
+TEST_F(IsrTest, BelowTheMinimumAFollowerJoinsOnlyOnceItHasCaughtUp) {
+  lead({1});
+  append(100);
+  follower(2, 0);
+  follower(2, 50);
+  EXPECT_TRUE(proposed().empty());
+  append(10);
+  follower(2, 100);
+  EXPECT_EQ(proposed(), (std::vector<int>{1, 2})) << "It has what the leader had at its previous fetch.";
+}
+
+TEST_F(IsrTest, ARestartedFollowerHasToCatchUpAgain) {
+  lead({1, 2});
+  FollowerFetch earlier = fetch_of(2, 0);
+  earlier.epoch = kafka::BrokerEpoch(1);
+  partition_->as_leader()->on_follower_fetch(earlier, now_);
+  lead({1}, 1, 2);
+  append(100);
+  now_ += seconds(1);
+  follower(2, 0);
+  EXPECT_TRUE(proposed().empty());
+  follower(2, 100);
+  EXPECT_EQ(proposed(), (std::vector<int>{1, 2}));
+}
+
 TEST_F(IsrTest, AFollowerThatCaughtUpIsProposedOnceWithItsEpoch) {
   lead({1, 2});
   append(4);

@@ -14,6 +14,7 @@
 #include "broker/maintenance/background_steps.h"
 #include "broker/maintenance/io_pace.h"
 #include "broker/replication/sweep_pace.h"
+#include "broker/storage/segment_correction.h"
 
 namespace penstock::replication {
 
@@ -205,8 +206,12 @@ aio::Task<bool> LogScrubber::check_due() {
   for (const Candidate& next : due) {
     if (is_stopping_ || alarm_.is_cancelled() || home_.now() > until) co_return false;
     PartitionSet& set = replicas_.set_of(next.id.key);
-    const auto found =
-        co_await aio::call_on(home_, set.reactor(), [this, &set, &next] { return check(set, next.id); });
+    const auto check_next = [this, &set, &next] { return check(set, next.id); };
+    auto found = co_await aio::call_on(home_, set.reactor(), check_next);
+    if (found && found->is_corrected) {
+      found = co_await aio::call_on(home_, set.reactor(), check_next);
+      if (found && found->damage.empty()) damaged_total.add();
+    }
     if (note(next.id, found)) continue;
     std::ignore = co_await aio::sleep_for(home_, kPassingPause, stopping_.token());
   }
@@ -268,12 +273,11 @@ base::Result<> LogScrubber::note(const SegmentId& id, const base::Result<Finding
                       describe(found->damage), *found->mended);
   } else {
     scrubber_log.error(
-        "Failed to repair corrupt segment {} at {}: {}; retrying in {} s. If no replica or backup has these "
-        "records, you can skip them with kafka-delete-records.sh and offset {}, which also deletes all "
-        "earlier records of the partition.",
+        "Failed to repair corrupt segment {} at {}: {}; retrying in {} s. The partition's other records are "
+        "intact. If no replica or backup has the corrupt ones, reset each consumer that stops at them to the "
+        "next offset behind them.",
         found->path, describe(found->damage), found->mended.error().what(),
-        std::chrono::duration_cast<std::chrono::seconds>(damaged_[id].pause).count(),
-        found->damage.back().to);
+        std::chrono::duration_cast<std::chrono::seconds>(damaged_[id].pause).count());
   }
   return {};
 }
@@ -397,17 +401,36 @@ aio::Task<base::Result<LogScrubber::Finding>> LogScrubber::check(PartitionSet& s
   } else {
     finding.mended = co_await mender_.mend(set, id.key, segment, std::move(verdict.damage));
   }
+  if (finding.mended || !read) co_return finding;
+  place = find();
+  if (!place || place->segment != segment) co_return gone();
+  const base::Result<bool> is_corrected = co_await correct(set, *place, finding.damage);
+  if (!is_corrected && is_worth_another_try(is_corrected.error())) co_return base::fail(is_corrected.error());
+  finding.is_corrected = is_corrected.value_or(false);
   co_return finding;
 }
 
-aio::Task<base::Result<>> LogScrubber::read_again(PartitionSet& set, SegmentCheck& check) const {
+aio::Task<base::Result<bool>> LogScrubber::correct(PartitionSet& set, const Place& place,
+                                                   const std::vector<Damage>& damage) const {
+  const storage::AbortedCheck::Where& where = place.expected.where;
+  auto correction = std::make_unique<storage::SegmentCorrection>(where.view, where.i, damage.front().from,
+                                                                 damage.back().to);
+  const base::Result<> read = co_await read_again(set, *correction);
+  const bool is_corrected = co_await aio::run_blocking(
+      set.reactor(), [&correction] { return std::exchange(correction, nullptr)->corrected() > 0; });
+  CO_TRY(read);
+  co_return is_corrected;
+}
+
+template <typename Work>
+aio::Task<base::Result<>> LogScrubber::read_again(PartitionSet& set, Work& work) const {
   while (true) {
     if (is_stopping_) co_return base::fail(Errc::kUnavailable, "interrupted");
     const base::MonoTime since = set.reactor().now();
-    const std::int64_t before = check.bytes_read();
+    const std::int64_t before = work.bytes_read();
     const base::Result<bool> is_done =
-        co_await aio::run_blocking(set.reactor(), [&check] { return check.advance(kStepBytes); });
-    const std::int64_t bytes = check.bytes_read() - before;
+        co_await aio::run_blocking(set.reactor(), [&work] { return work.advance(kStepBytes); });
+    const std::int64_t bytes = work.bytes_read() - before;
     bytes_total.add(static_cast<std::uint64_t>(bytes));
     CO_TRY(is_done);
     co_await keep_pace(set.reactor(), bytes, bytes_per_second_, since, is_stopping_);

@@ -5,7 +5,8 @@
 // The work is done in steps on the blocking pool, evenly, and past the page cache. When each segment was
 // found whole is kept over restarts: a stop writes it down, and every hour.
 //
-// What no other replica can mend is named in the log and in report(), with its offsets, counted in a metric,
+// If no other replica has the batches, a flipped bit is corrected in place where storage/checked_scanner can.
+// What remains is named in the log and in report(), with its offsets, counted in a metric,
 // and tried again, later and later, at least once a day.
 //
 // Threads:  its functions on `home`; each log is touched on its own reactor.
@@ -95,6 +96,7 @@ class LogScrubber {
     std::string partition;
     std::vector<storage::Damage> damage;
     base::Result<kafka::NodeId> mended = kafka::kNoNode;
+    bool is_corrected = false;  // No replica helped, but flipped bits were corrected in place.
   };
 
   struct Place {
@@ -117,7 +119,11 @@ class LogScrubber {
   static bool close_active(PartitionSet& set, Partition& partition);
   void survey_log(Partition& partition, base::MonoTime now, std::int64_t now_ms, Survey& into) const;
   aio::Task<base::Result<Finding>> check(PartitionSet& set, SegmentId id) const;
-  aio::Task<base::Result<>> read_again(PartitionSet& set, storage::SegmentCheck& check) const;
+  aio::Task<base::Result<bool>> correct(PartitionSet& set, const Place& place,
+                                        const std::vector<storage::Damage>& damage) const;
+  // `Work` is a SegmentCheck or a SegmentCorrection.
+  template <typename Work>
+  aio::Task<base::Result<>> read_again(PartitionSet& set, Work& work) const;
 
   ReplicaManager& replicas_;
   aio::Reactor& home_;

@@ -13,6 +13,7 @@
 #include "broker/metadata/logger.h"
 #include "broker/metadata/static_voters.h"
 #include "broker/raft/foreign_quorum_files.h"
+#include "broker/raft/log_correction.h"
 #include "broker/raft/snapshot.h"
 
 namespace penstock::metadata {
@@ -207,6 +208,7 @@ base::Result<> MetadataNode::load_bootstrap() {
     };
     const auto visit = [&](const kafka::RecordBatchView& batch) { return visit_records(batch, collect); };
     TRY(raft::read_snapshot(*options_.disk, path, quorum, visit));
+    TRY(raft::correct_snapshot(*options_.disk, path));
     // Once the log has begun, it says what is finalized.
     if (raft_->end_offset() == kafka::Offset{}) {
       if (auto checked = check_new_features(builder.image()); !checked)

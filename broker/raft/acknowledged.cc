@@ -5,19 +5,21 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "broker/raft/log_correction.h"
 #include "broker/raft/log_damage.h"
 #include "broker/raft/logger.h"
 #include "broker/raft/snapshot.h"
 #include "broker/storage/deletion.h"
 #include "broker/storage/log_files.h"
+#include "broker/storage/text_checksum.h"
 
 namespace penstock::raft {
 namespace {
 
 base::Result<std::optional<OffsetAndEpoch>> read_acknowledged(base::Disk& disk, const std::string& path) {
   if (!disk.exists(path)) return std::nullopt;
-  TRY_ASSIGN(const auto bytes, base::read_file(disk, path, 4096));
-  const auto json = nlohmann::json::parse(base::as_text(bytes), nullptr, false);
+  TRY_ASSIGN(const std::string text, storage::read_checked_json(disk, path));
+  const auto json = nlohmann::json::parse(text, nullptr, false);
   if (!json.is_object() || !json.contains("offset") || !json["offset"].is_number_integer() ||
       !json.contains("epoch") || !json["epoch"].is_number_integer()) {
     return base::fail(
@@ -52,10 +54,13 @@ bool is_among(const VoterSet& voters, const ReplicaKey& self) {
   });
 }
 
+bool is_only_voter(const VoterSet& voters, const ReplicaKey& self) {
+  return voters.size() == 1 && is_among(voters, self);
+}
+
 // Returns whether truncation would discard intact or synced records that no other voter has.
 bool is_irreparable(const LogDamage& damage, const ReplicaKey& self) {
-  return damage.voters.size() == 1 && is_among(damage.voters, self) &&
-         (damage.is_followed || damage.is_truncated);
+  return is_only_voter(damage.voters, self) && (damage.is_followed || damage.is_truncated);
 }
 
 base::Result<std::optional<OffsetAndEpoch>> note_loss(base::Disk& disk, const std::string& directory,
@@ -77,7 +82,8 @@ base::Result<std::optional<OffsetAndEpoch>> note_loss(base::Disk& disk, const st
     return owed;
   }
   const OffsetAndEpoch end = owed ? std::max(*owed, damage.end, std::less<>()) : damage.end;
-  const std::string text = fmt::format(R"({{"offset":{},"epoch":{}}})", end.offset, end.epoch);
+  const std::string text =
+      storage::json_with_checksum(fmt::format(R"({{"offset":{},"epoch":{}}})", end.offset, end.epoch));
   TRY(base::write_file_atomically(disk, acknowledged_path(directory), base::as_bytes(text)));
   logger.error(
       "{}. Truncating the log there. This voter cannot become the quorum leader until it has fetched the "
@@ -153,7 +159,9 @@ base::Result<> check_repairable(base::Disk& disk, const std::string& directory, 
   TRY_ASSIGN(auto damage, find_damage(disk, directory, newest));
   if (!damage || damage->new_start || !damage->is_lost) return {};
   if (damage->voters.empty()) damage->voters = static_voters;
-  if (is_irreparable(*damage, self)) return base::fail(why_not(*damage, directory));
+  if (!is_irreparable(*damage, self)) return {};
+  TRY_ASSIGN(const bool is_correctable, correct_segments(disk, directory, CorrectionMode::kDryRun));
+  if (!is_correctable) return base::fail(why_not(*damage, directory));
   return {};
 }
 
@@ -163,6 +171,12 @@ base::Result<std::optional<OffsetAndEpoch>> settle_damage(base::Disk& disk, cons
                                                           const VoterSet& static_voters) {
   TRY_ASSIGN(auto owed, read_acknowledged(disk, acknowledged_path(directory)));
   TRY_ASSIGN(auto damage, find_damage(disk, directory, newest));
+  // Other nodes fetch the records again, which needs no trust in a correction.
+  if (damage && !damage->new_start &&
+      is_only_voter(damage->voters.empty() ? static_voters : damage->voters, self)) {
+    TRY(correct_segments(disk, directory, CorrectionMode::kWrite));
+    TRY_ASSIGN(damage, find_damage(disk, directory, newest));
+  }
   if (damage && damage->new_start) {
     logger.warn(
         "{}. The latest snapshot covers the corrupt records, so the log now starts at the snapshot's offset "

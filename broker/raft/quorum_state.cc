@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "broker/storage/text_checksum.h"
+
 namespace penstock::raft {
 namespace {
 
@@ -60,15 +62,15 @@ base::Result<ElectionState> parse_quorum_state(std::string_view text) {
 base::Result<std::optional<ElectionState>> read_quorum_state(base::Disk& disk, const std::string& directory) {
   const std::string path = directory + std::string(kStateFileName);
   if (!disk.exists(path)) return std::nullopt;
-  TRY_ASSIGN(const auto bytes, base::read_file(disk, path, 64 << 10));
-  auto state = parse_quorum_state(base::as_text(bytes));
+  TRY_ASSIGN(const std::string text, storage::read_checked_json(disk, path));
+  auto state = parse_quorum_state(text);
   if (!state) return base::fail(state.error().context(path));
   return *state;
 }
 
 base::Result<> write_quorum_state(base::Disk& disk, const std::string& directory, const ElectionState& state,
                                   const VoterSet& static_voters) {
-  const std::string text = print_quorum_state(state, static_voters);
+  const std::string text = storage::json_with_checksum(print_quorum_state(state, static_voters));
   return base::write_file_atomically(disk, directory + std::string(kStateFileName), base::as_bytes(text));
 }
 

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "broker/raft/control_record.h"
-#include "broker/storage/batch_scanner.h"
+#include "broker/storage/checked_scanner.h"
 #include "kafka/codec.h"
 #include "kafka/messages/snapshot_footer_record.h"
 #include "kafka/messages/snapshot_header_record.h"
@@ -35,6 +35,24 @@ base::Result<std::optional<kafka::RecordBatchView>> next_batch(storage::BatchSca
   TRY_ASSIGN(const auto whole, scanner.whole());
   if (!whole.is_crc_valid()) return corrupt("CRC mismatch");
   return whole;
+}
+
+// Returns the batch at `position` without its flipped bit, or nullopt if it has other damage.
+base::Result<std::optional<base::Bytes>> corrected_batch(base::File& file, std::int64_t size,
+                                                         std::int64_t position) {
+  storage::CheckedScanner scanner(file, {.size_bytes = size, .corrects_records = true},
+                                  storage::BatchScanner::kScanBytes);
+  scanner.start_at(position, Offset(0));
+  TRY_ASSIGN(const auto batch, scanner.next());
+  if (!batch || batch->state != storage::CheckedBatch::State::kCorrectable ||
+      batch->size_bytes > kBatchBytesMax)
+    return std::nullopt;
+  base::Bytes bytes(static_cast<std::size_t>(batch->size_bytes));
+  TRY(file.read_at(position, bytes));
+  std::ranges::copy(batch->header, bytes.begin());
+  if (const auto& byte = batch->flipped_byte)
+    bytes[static_cast<std::size_t>(byte->position - position)] = byte->value;
+  return bytes;
 }
 
 base::Result<bool> ends_in_footer(const kafka::RecordBatchView& batch) {
@@ -126,10 +144,21 @@ base::Result<> read_snapshot(base::Disk& disk, const std::string& path, QuorumRe
                              const std::function<base::Result<>(const kafka::RecordBatchView&)>& visit) {
   TRY_ASSIGN(const auto file, disk.open(path, base::OpenMode::kRead));
   TRY_ASSIGN(const std::int64_t size, file->size());
-  storage::BatchScanner scanner(*file, 0, size, storage::BatchScanner::kScanBytes);
+  std::optional<storage::BatchScanner> scanner(std::in_place, *file, 0, size,
+                                               storage::BatchScanner::kScanBytes);
   bool has_footer = false;
   while (true) {
-    TRY_ASSIGN(const auto batch, next_batch(scanner, path));
+    auto next = next_batch(*scanner, path);
+    std::optional<base::Bytes> corrected;
+    // A partial file is still being downloaded, and is fetched again instead.
+    if (!next && next.error().code() == base::Errc::kCorrupt && !path.ends_with(kPart)) {
+      const std::int64_t position = scanner->position();
+      TRY_ASSIGN(corrected, corrected_batch(*file, size, position));
+      if (!corrected) return base::fail(next.error());
+      next = *kafka::RecordBatchView::parse(*corrected);
+      scanner.emplace(*file, position + std::ssize(*corrected), size, storage::BatchScanner::kScanBytes);
+    }
+    TRY_ASSIGN(const auto batch, std::move(next));
     if (!batch) break;
     has_footer = false;
     if (batch->is_control()) {

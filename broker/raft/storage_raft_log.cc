@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/raft/acknowledged.h"
+#include "broker/raft/log_correction.h"
 #include "broker/raft/snapshot.h"
 #include "kafka/record_batch.h"
 
@@ -70,6 +71,8 @@ StorageRaftLog::StorageRaftLog(StorageRaftLogOptions options, std::unique_ptr<st
 base::Result<std::unique_ptr<StorageRaftLog>> StorageRaftLog::open(StorageRaftLogOptions options) {
   TRY_ASSIGN(const auto owed, settle_damage(*options.disk, options.directory, options.self,
                                             options.newest_epoch, options.static_voters));
+  TRY(correct_json_file(*options.disk, options.directory + "/quorum-state"));
+  TRY(correct_json_file(*options.disk, acknowledged_path(options.directory)));
   TRY_ASSIGN(auto log, storage::Log::open(log_options(options)));
   TRY_ASSIGN(auto snapshots,
              SnapshotStore::recover(*options.disk, options.directory, log->log_start_offset()));
@@ -78,6 +81,7 @@ base::Result<std::unique_ptr<StorageRaftLog>> StorageRaftLog::open(StorageRaftLo
     const auto ignore = [](const kafka::RecordBatchView&) -> base::Result<> { return {}; };
     const std::string path = options.directory + "/" + snapshot_file_name(*latest);
     TRY(read_snapshot(*options.disk, path, quorum, ignore));
+    TRY(correct_snapshot(*options.disk, path));
     TRY(begin_at_snapshot(options, *log, snapshots));
   }
   // The bootstrap snapshot stands outside of the log: its voters are written into the first epoch.

@@ -9,6 +9,7 @@
 #include "broker/replication/logger.h"
 #include "broker/replication/replica_manager.h"
 #include "broker/replication/shard.h"
+#include "broker/storage/partition_metadata.h"
 #include "broker/storage/removal_delay.h"
 
 namespace penstock::replication {
@@ -86,6 +87,24 @@ aio::Task<> ReplicaManager::let_go_unwanted(aio::Reactor& home, const LocalChang
       wanted[{hosted.replica.topic, hosted.replica.key.partition}] = hosted.replica.key.topic_id;
     }
     logs_.forget_lost_logs([&](const storage::TopicPartition& name) { return wanted.contains(name); });
+    // A flipped bit in partition.metadata must not turn a log into a stray.
+    for (const auto& [name, topic_id] : wanted) {
+      const auto found = on_disk_.find(name);
+      if (found == on_disk_.end() || found->second.topic_id == topic_id ||
+          hosted_.contains(found->second.key_of(name)))
+        continue;
+      const base::Result<bool> is_corrected = co_await aio::run_blocking(home, [&] {
+        return storage::correct_partition_metadata(logs_.disk(), logs_.path() + "/" + name.to_string(),
+                                                   topic_id);
+      });
+      if (!is_corrected) {
+        logger.error("Failed to verify the topic ID of log {}: {}", name.to_string(),
+                     is_corrected.error().what());
+        on_disk_[name] = {};
+      } else if (*is_corrected) {
+        on_disk_[name] = {.topic_id = topic_id};
+      }
+    }
     for (const auto& [name, directory] : on_disk_) {
       const auto found = wanted.find(name);
       if (found == wanted.end()) {

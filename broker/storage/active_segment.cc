@@ -8,7 +8,7 @@
 
 #include "base/random.h"
 #include "broker/storage/active_file.h"
-#include "broker/storage/batch_scanner.h"
+#include "broker/storage/checked_scanner.h"
 #include "broker/storage/logger.h"
 
 namespace penstock::storage {
@@ -42,6 +42,22 @@ std::optional<std::int64_t> first_timestamp_of(base::File& file, std::int64_t si
   return (*batch)->max_timestamp();
 }
 
+// Returns the size of the batches below `offset`. A corrupt header must not decide where the log is cut.
+base::Result<std::int64_t> bytes_below(const Segment& segment, base::File& file, const OffsetIndex& offsets,
+                                       Offset offset) {
+  CheckedScanner scanner(file, {.base = segment.base(), .size_bytes = segment.size_bytes()},
+                         BatchScanner::kLookupBytes);
+  TRY(scanner.seek(offsets, offset));
+  while (true) {
+    TRY_ASSIGN(const auto batch, scanner.next());
+    if (!batch) return segment.size_bytes();
+    if (batch->is_guess || batch->state == CheckedBatch::State::kUnreadable)
+      return base::fail(corruption_error(file, *batch));
+    if (batch->next_offset > offset) return batch->position;
+    if (batch->state == CheckedBatch::State::kCorrectable) TRY(write_correction(file, *batch));
+  }
+}
+
 // None: the file is damaged, and the batches have to tell.
 base::Result<std::optional<AbortedList>> readable_aborted(const Segment& segment) {
   auto found = segment.aborted();
@@ -61,7 +77,9 @@ ActiveSegment::ActiveSegment(std::shared_ptr<LogFiles> log_files, Offset base,
       file_(std::move(file)),
       offsets_(base),
       times_(base),
-      created_ms_(now_ms) {}
+      created_ms_(now_ms) {
+  files_->trusted_from = 0;
+}
 
 // --- Appending
 
@@ -119,6 +137,12 @@ void ActiveSegment::add_indexed(const kafka::RecordBatchView& batch) {
   note_timestamp(batch);
   bytes_since_index_ = static_cast<std::int64_t>(batch.size_bytes());
   size_bytes_ += bytes_since_index_;
+}
+
+void ActiveSegment::skip(std::int64_t bytes) {
+  // The next batch gets an index entry, so that a read need not search for it.
+  bytes_since_index_ = std::int64_t{log_->index_interval_bytes} + 1;
+  size_bytes_ += bytes;
 }
 
 void ActiveSegment::add_aborted(const AbortedEntry& entry) {
@@ -250,7 +274,7 @@ base::Result<ActiveSegment> ActiveSegment::open(const Segment& segment, bool is_
   // A run that was killed could not give back the blocks that it had reserved.
   if (!is_clean) TRY(file->truncate(size));
   ActiveSegment active(files, segment.base(), std::move(file), 0);
-  active.preallocated_ = active.written_back_ = size;
+  active.files_->trusted_from = active.preallocated_ = active.written_back_ = size;
   active.digest_.reset();
   const auto offsets = base::read_file(files->disk, files->path(segment.base(), ".index"), kSideFileBytesMax);
   const auto times =
@@ -264,21 +288,13 @@ base::Result<ActiveSegment> ActiveSegment::open(const Segment& segment, bool is_
   }
   // What was not flushed is checked whatever an index says of it.
   if (!is_clean) active.offsets_.truncate_to(trusted_end);
-  if (!active.offsets_.is_empty()) {
-    BatchScanner probe(*active.file_, active.offsets_.last_position(), size, BatchScanner::kLookupBytes);
-    const auto batch = probe.next();
-    if (!batch || !*batch || (*batch)->last_offset() != active.offsets_.last_offset()) {
-      logger.warn("Rebuilding the indexes of {}: its offset index does not match the segment",
-                  segment.path());
-      active.offsets_ = OffsetIndex(segment.base());
-      active.are_indexes_closed_ = false;
-    } else if ((*batch)->max_timestamp() > active.times_.last_timestamp()) {
-      logger.warn("Rebuilding the indexes of {}: its time index is truncated", segment.path());
-      active.offsets_ = OffsetIndex(segment.base());
-      active.are_indexes_closed_ = false;
-    }
-  }
   active.rewind_to_last_index_entry();
+  if (!active.do_indexes_match(size)) {
+    logger.warn("Rebuilding the indexes of {}: they do not match the segment", segment.path());
+    active.offsets_ = OffsetIndex(segment.base());
+    active.are_indexes_closed_ = false;
+    active.rewind_to_last_index_entry();
+  }
   active.first_timestamp_ = first_timestamp_of(*active.file_, size);
   TRY_ASSIGN(auto aborted, readable_aborted(segment));
   active.take_aborted(std::move(aborted));
@@ -286,6 +302,24 @@ base::Result<ActiveSegment> ActiveSegment::open(const Segment& segment, bool is_
   // when producers are replayed.
   if (!is_clean) active.forget_aborted_from(trusted_end);
   return active;
+}
+
+// The log continues from the last entries of both indexes, so their batches must confirm them.
+bool ActiveSegment::do_indexes_match(std::int64_t file_bytes) const {
+  if (offsets_.is_empty()) return true;
+  BatchScanner scanner(*file_, offsets_.last_position(), file_bytes, BatchScanner::kLookupBytes);
+  const auto last = scanner.next();
+  if (!last || !*last || (*last)->last_offset() != offsets_.last_offset()) return false;
+  const std::int64_t timestamp = (*last)->max_timestamp();
+  if (timestamp > times_.last_timestamp()) return false;
+  if (times_.is_empty() ||
+      (timestamp == times_.last_timestamp() && times_.last_offset() == offsets_.last_offset()))
+    return true;
+  const auto place = find_batch(*file_, offsets_, file_bytes, times_.last_offset(), MayWait::kYes);
+  if (!place || !*place) return false;
+  BatchScanner at_newest(*file_, (*place)->position, file_bytes, kafka::kBatchHeaderBytes);
+  const auto newest = at_newest.next();
+  return newest && *newest && (*newest)->max_timestamp() == times_.last_timestamp();
 }
 
 // The batch of the last entry is scanned again; entries of both indexes from it on come back in the scan.
@@ -315,8 +349,7 @@ base::Result<ActiveSegment> ActiveSegment::cut(const Segment& segment, std::shar
     TRY_ASSIGN(file, files->open_active(segment.base(), base::OpenMode::kReadWrite));
   }
   TRY(file->size());  // It is open then, and cannot be taken for another.
-  TRY_ASSIGN(const auto dropped,
-             find_batch(*file, open->offsets, segment.size_bytes(), offset, MayWait::kYes));
+  TRY_ASSIGN(const std::int64_t kept_bytes, bytes_below(segment, *file, open->offsets, offset));
   {
     const std::lock_guard lock(files->mutex);
     segment.files()->is_gone = true;
@@ -327,9 +360,9 @@ base::Result<ActiveSegment> ActiveSegment::cut(const Segment& segment, std::shar
   }
   segment.let_go();
   ActiveSegment active(files, segment.base(), std::move(file), 0);
-  active.size_bytes_ = dropped ? dropped->position : segment.size_bytes();
+  active.size_bytes_ = kept_bytes;
   TRY(active.file_->truncate(active.size_bytes_));
-  active.preallocated_ = active.written_back_ = active.size_bytes_;
+  active.files_->trusted_from = active.preallocated_ = active.written_back_ = active.size_bytes_;
   active.digest_.reset();
   active.offsets_ = open->offsets;
   active.offsets_.truncate_to(offset);
@@ -370,6 +403,7 @@ base::Result<> ActiveSegment::drop_rest() {
   TRY(file_->truncate(size_bytes_));
   TRY(file_->sync());
   are_indexes_closed_ = false;
+  files_->trusted_from = size_bytes_;
   files_->index_entries_written = 0;
   TRY(log_->disk.remove(log_->path(base_, ".index")));
   return log_->disk.remove(log_->path(base_, ".timeindex"));

@@ -36,6 +36,7 @@ class ActiveSegment {
   Offset base() const { return base_; }
   std::int64_t size_bytes() const { return size_bytes_; }
   const std::shared_ptr<base::File>& file() const { return file_; }
+  SegmentFiles& files() const { return *files_; }
   const OffsetIndex& offsets() const { return offsets_; }
   const AbortedList& aborted() const { return aborted_; }
 
@@ -84,6 +85,8 @@ class ActiveSegment {
   std::int64_t scan_from() const { return offsets_.is_empty() ? 0 : offsets_.last_position(); }
   // The batch of the last index entry, scanned again.
   void add_indexed(const kafka::RecordBatchView& batch);
+  // Passes bytes of the file that are not a batch.
+  void skip(std::int64_t bytes);
   // Moves scan_from() back by one entry. REQUIRES: scan_from() > 0, and no batch was added.
   void drop_last_index_entry();
   // Cuts off what the file has behind size_bytes(), for good, and indexes that may speak of it.
@@ -99,6 +102,7 @@ class ActiveSegment {
  private:
   void take_aborted(std::optional<AbortedList> found);
   void rewind_to_last_index_entry();
+  bool do_indexes_match(std::int64_t file_bytes) const;
   void note_timestamp(const kafka::RecordBatchView& batch);
 
   std::shared_ptr<LogFiles> log_;

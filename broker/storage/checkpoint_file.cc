@@ -24,8 +24,12 @@ base::Result<std::int64_t> parse_number(std::string_view text) {
 }
 
 base::Result<std::vector<std::vector<std::string>>> parse_checkpoint(std::string_view text,
-                                                                     std::size_t fields) {
-  const auto lines = base::split_terminated(text, '\n');
+                                                                     std::size_t fields, bool* is_corrected) {
+  std::string verified(text);
+  const TextState state = verify_checksum(verified, kCheckpointTrailer);
+  if (state == TextState::kCorrupt) return base::fail(Errc::kCorrupt, "checkpoint file has a wrong checksum");
+  if (is_corrected != nullptr) *is_corrected = state == TextState::kCorrected;
+  auto lines = base::split_terminated(verified, '\n');
   if (lines.size() < 2) return base::fail(Errc::kCorrupt, "checkpoint file has no version or entry count");
   TRY_ASSIGN(const std::int64_t version, parse_number(lines[0]));
   if (version < 0) return base::fail(Errc::kCorrupt, "checkpoint file has a negative version");
@@ -36,6 +40,7 @@ base::Result<std::vector<std::vector<std::string>>> parse_checkpoint(std::string
     return base::fail(Errc::kCorrupt, fmt::format("checkpoint file declares {} entries but contains {}",
                                                   count, lines.size() - 2));
   }
+  if (state != TextState::kUnchecked) lines.pop_back();
   std::vector<std::vector<std::string>> entries;
   entries.reserve(lines.size() - 2);
   for (std::size_t i = 2; i < lines.size(); ++i) {
@@ -51,13 +56,8 @@ std::string format_checkpoint(std::size_t count, std::string_view lines) {
   return fmt::format("0\n{}\n", count).append(lines);
 }
 
-std::string format_checkpoint(const std::vector<std::string>& lines) {
-  std::string text;
-  for (const std::string& line : lines) {
-    text += line;
-    text += '\n';
-  }
-  return format_checkpoint(lines.size(), text);
+std::string format_checkpoint_with_checksum(std::size_t count, std::string_view lines) {
+  return with_checksum(format_checkpoint(count + 1, lines), kCheckpointTrailer);
 }
 
 }  // namespace penstock::storage

@@ -9,17 +9,24 @@
 #include <vector>
 
 #include "base/error.h"
+#include "broker/storage/text_checksum.h"
 
 namespace penstock::storage {
 
-// `fields` values per entry, separated by white space.
-// ERRORS: kCorrupt (malformed, wrong count), kUnsupported (version is not 0).
-base::Result<std::vector<std::vector<std::string>>> parse_checkpoint(std::string_view text,
-                                                                     std::size_t fields);
+// A last entry of this form holds the checksum. Kafka reads it as the offset of a partition that it does not
+// have, and drops it.
+inline constexpr ChecksumTrailer kCheckpointTrailer{"#crc32c:", " 0 -1\n"};
 
-std::string format_checkpoint(const std::vector<std::string>& lines);
+// If the text has a checksum, one flipped bit is corrected, and `is_corrected` is set.
+// `fields` values per entry, separated by white space.
+// ERRORS: kCorrupt (malformed, wrong count or checksum), kUnsupported (version is not 0).
+base::Result<std::vector<std::vector<std::string>>> parse_checkpoint(std::string_view text,
+                                                                     std::size_t fields,
+                                                                     bool* is_corrected = nullptr);
+
 // `lines` holds `count` entries, each of which ends with a newline.
 std::string format_checkpoint(std::size_t count, std::string_view lines);
+std::string format_checkpoint_with_checksum(std::size_t count, std::string_view lines);
 
 // ERRORS: kCorrupt unless all of `text` is a number.
 base::Result<std::int64_t> parse_number(std::string_view text);

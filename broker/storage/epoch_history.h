@@ -4,12 +4,17 @@
 // batches that are not flushed, which recovery finds in them, and hold or lack some that began at the log's
 // end, where a start drops them.
 //
+// Kafka's format has no place for a checksum, so the name of an empty file holds it. That name ends in
+// ".deleted", because Kafka and earlier releases remove such files before they rewrite the checkpoint.
+//
 // Threads: the log's reactor; jobs run anywhere.
 // On disk: leader-epoch-checkpoint, docs/internals/formats/checkpoints.md.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <set>
+#include <string_view>
 #include <utility>
 
 #include "broker/storage/leader_epoch_cache.h"
@@ -17,14 +22,27 @@
 
 namespace penstock::storage {
 
+inline constexpr std::string_view kEpochChecksumPrefix = "leader-epoch-checksum.";
+
 class EpochHistory {
  public:
   explicit EpochHistory(std::shared_ptr<LogFiles> files) : files_(std::move(files)) {}
 
   const LeaderEpochCache& all() const { return all_; }
-  // As the file has it. False when it has to be found out from the log: nothing is known then.
-  // ERRORS: kIo, kLimitExceeded.
-  base::Result<bool> load();
+  // Returns a copy that other threads may read.
+  std::shared_ptr<const LeaderEpochCache> snapshot() const;
+
+  // Call it for each file of the log before load(). Returns whether the name is that of a checksum.
+  bool note_file(std::string_view name);
+  enum class Loaded : std::uint8_t {
+    kVerified,    // The checksum matches, or there is no file.
+    kUnverified,  // Compare the history with the batches, then call adopt().
+    kUnreadable,  // The history is empty.
+  };
+  // Reads the file, and corrects one flipped bit. ERRORS: kIo, kLimitExceeded, kUnsupported.
+  base::Result<Loaded> load();
+  // Records the checksum of the file that load() has read. ERRORS: kIo.
+  base::Result<> adopt();
 
   // True when something has changed: save().
   bool assign(LeaderEpoch epoch, Offset start) { return note(all_.assign(epoch, start)); }
@@ -38,13 +56,19 @@ class EpochHistory {
 
  private:
   bool note(bool has_changed) {
-    version_ += has_changed ? 1 : 0;
-    return has_changed;
+    if (!has_changed) return false;
+    ++version_;
+    snapshot_ = nullptr;
+    return true;
   }
 
   std::shared_ptr<LogFiles> files_;
   LeaderEpochCache all_;
   std::uint64_t version_ = 0;
+  mutable std::shared_ptr<const LeaderEpochCache> snapshot_;
+  std::uint32_t loaded_crc_ = 0;
+  // The checksums that have a file: one, or two after a crash. The jobs share them under LogFiles::mutex.
+  std::shared_ptr<std::set<std::uint32_t>> checksums_ = std::make_shared<std::set<std::uint32_t>>();
 };
 
 }  // namespace penstock::storage

@@ -26,10 +26,9 @@ base::Result<LeaderEpochCache> LeaderEpochCache::decode(std::string_view text) {
 }
 
 std::string LeaderEpochCache::encode() const {
-  std::vector<std::string> lines;
-  lines.reserve(entries_.size());
-  for (const Entry& entry : entries_) lines.push_back(fmt::format("{} {}", entry.epoch, entry.start));
-  return format_checkpoint(lines);
+  std::string lines;
+  for (const Entry& entry : entries_) lines += fmt::format("{} {}\n", entry.epoch, entry.start);
+  return format_checkpoint(entries_.size(), lines);
 }
 
 bool LeaderEpochCache::assign(LeaderEpoch epoch, Offset start) {

@@ -12,7 +12,10 @@
 #include "base/metrics.h"
 #include "broker/storage/checkpoint_file.h"
 #include "broker/storage/directory_layout.h"
+#include "broker/storage/flipped_bit.h"
 #include "broker/storage/logger.h"
+#include "broker/storage/meta_properties.h"
+#include "broker/storage/partition_metadata.h"
 #include "broker/storage/removal_delay.h"
 #include "broker/storage/segment_audit.h"
 #include "broker/storage/unsupported_format.h"
@@ -24,7 +27,6 @@ namespace {
 using base::Errc;
 
 constexpr std::string_view kCleanShutdownFile = ".kafka_cleanshutdown";
-constexpr std::string_view kPartitionMetadataFile = "partition.metadata";
 constexpr std::size_t kDirectoryNameMax = 255;
 constexpr int kNamesMax = 1000;  // Of one partition and topic, beside those in use.
 
@@ -67,15 +69,6 @@ kafka::BrokerEpoch parse_clean_shutdown(std::string_view text) {
   return kafka::kNoBrokerEpoch;
 }
 
-base::Result<base::Uuid> parse_partition_metadata(std::string_view text) {
-  constexpr std::string_view kTopicId = "topic_id: ";
-  const std::size_t at = text.find(kTopicId);
-  if (!text.starts_with("version: 0\n") || at == std::string_view::npos)
-    return base::fail(Errc::kCorrupt, "partition.metadata is malformed");
-  const std::string_view rest = text.substr(at + kTopicId.size());
-  return base::Uuid::parse(rest.substr(0, rest.find('\n')));
-}
-
 bool is_stray(const base::DirectoryEntry& entry) {
   return entry.is_directory && entry.name.ends_with(kStraySuffix);
 }
@@ -96,7 +89,9 @@ base::Result<> load_offsets(base::Disk& disk, const std::string& path, const Off
   if (!disk.exists(name)) return {};
   TRY_ASSIGN(const base::Bytes content, base::read_file(disk, name));
   if (content.empty()) return {};  // Kafka creates these files before it has anything to write.
-  auto entries = parse_checkpoint(base::as_text(content), 3);
+  bool is_corrected = false;
+  auto entries = parse_checkpoint(base::as_text(content), 3, &is_corrected);
+  if (is_corrected) report_correction(name);
   if (!entries && entries.error().code() == Errc::kUnsupported)
     return base::fail(unsupported_file(name, entries.error()));
   if (!entries) {
@@ -129,6 +124,7 @@ base::Result<std::unique_ptr<LogDirectory>> LogDirectory::open(base::Disk& disk,
   TRY_ASSIGN(self->meta_, read_meta_properties(disk, self->path_));
   TRY_ASSIGN(self->lock_, disk.open(self->path_ + "/.lock", base::OpenMode::kCreate));
   TRY(lock_file(*self->lock_));
+  TRY(correct_meta_properties(disk, self->path_));
   for (const OffsetFile& file : kOffsetFiles) TRY(load_offsets(disk, self->path_, file, self->saved_));
   const std::string clean = fmt::format("{}/{}", self->path_, kCleanShutdownFile);
   if (disk.exists(clean)) {
@@ -260,14 +256,6 @@ base::Result<std::unique_ptr<Log>> LogDirectory::open_log(const TopicPartition& 
   return opened;
 }
 
-namespace {
-
-std::string partition_metadata(const base::Uuid& topic_id) {
-  return fmt::format("version: 0\ntopic_id: {}", topic_id.to_string());
-}
-
-}  // namespace
-
 // As in make_directory(), a directory gets its name only when its partition.metadata is durable.
 LogDirectory::NewLogs LogDirectory::create_logs(NewLogs logs) {
   const auto path_of = [this](const TopicPartition& partition) {
@@ -290,7 +278,7 @@ LogDirectory::NewLogs LogDirectory::create_logs(NewLogs logs) {
       TRY(disk_.create_directories(unfinished.emplace_back(name_aside(partition, topic_id, kDeleteSuffix))));
       files.push_back(fmt::format("{}/{}", unfinished.back(), kPartitionMetadataFile));
       TRY_ASSIGN(const auto file, disk_.open(files.back(), base::OpenMode::kTruncate));
-      TRY(file->write_at(0, base::as_bytes(partition_metadata(topic_id))));
+      TRY(file->write_at(0, base::as_bytes(format_partition_metadata(topic_id))));
     }
     return disk_.sync_many(files, unfinished);
   };
@@ -352,7 +340,7 @@ base::Result<> LogDirectory::make_directory(const TopicPartition& partition, con
   TRY(disk_.create_directories(unfinished));
   if (is_missing_records)
     TRY(disk_.open(fmt::format("{}/{}", unfinished, kMissingRecordsFile), base::OpenMode::kCreate));
-  const std::string text = partition_metadata(topic_id);
+  const std::string text = format_partition_metadata(topic_id);
   TRY(base::write_file_atomically(disk_, fmt::format("{}/{}", unfinished, kPartitionMetadataFile),
                                   base::as_bytes(text)));
   return move(unfinished, path_ + "/" + partition.to_string());
@@ -442,8 +430,8 @@ base::Result<> LogDirectory::write_checkpoints() {
                      partition.partition.value(), offset.value());
       ++count;
     }
-    TRY(base::write_file_atomically(disk_, fmt::format("{}/{}", path_, file.name),
-                                    base::as_bytes(format_checkpoint(count, {lines.data(), lines.size()}))));
+    const std::string text = format_checkpoint_with_checksum(count, {lines.data(), lines.size()});
+    TRY(base::write_file_atomically(disk_, fmt::format("{}/{}", path_, file.name), base::as_bytes(text)));
     is_outdated_[i] = false;
   }
   return {};

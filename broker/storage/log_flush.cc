@@ -91,20 +91,20 @@ void Log::fail(const base::Error& error) {
 bool Log::is_poisoned() const { return state_->poison.has_value(); }
 
 BackgroundJob LogState::save_manifest(std::vector<SegmentPtr> segments, bool is_checkpoint) const {
-  ManifestEntries of_active;
   // The recovery point says where a topic's log ends, so most active segments need no entry.
-  if (options.is_quorum_log || (is_checkpoint && !active.aborted().empty())) {
-    of_active[active.base()] = {.size_bytes = active.size_bytes(),
-                                .aborted_count = std::ssize(active.aborted()),
-                                .end = log_end,
-                                .epoch = epochs.all().latest().value_or(kafka::kNoLeaderEpoch)};
-  }
+  const bool is_active_recorded = options.is_quorum_log || (is_checkpoint && !active.aborted().empty());
   auto write = [log = files, generation = files->generation.load(), segments = std::move(segments),
-                entries = std::move(of_active),
-                active_files = active.snapshot()->files()]() mutable -> base::Result<> {
+                last = is_active_recorded ? active.snapshot() : nullptr, end = log_end,
+                epoch = epochs.all().latest().value_or(kafka::kNoLeaderEpoch)]() -> base::Result<> {
     const std::lock_guard lock(log->mutex);
     if (log->is_log_gone || log->generation != generation) return {};
-    if (active_files->is_gone) entries.clear();  // It was sealed and then compacted or deleted meanwhile.
+    ManifestEntries entries;
+    // It may have been sealed and then compacted or deleted meanwhile.
+    if (last && !last->files()->is_gone) {
+      ManifestEntry& entry = entries[last->base()] = last->manifest_entry();
+      entry.end = end;
+      entry.epoch = epoch;
+    }
     for (const SegmentPtr& segment : segments) {
       if (!segment->files()->is_gone) entries[segment->base()] = segment->manifest_entry();
     }

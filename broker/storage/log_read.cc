@@ -37,9 +37,11 @@ base::Result<std::optional<ReadResult>> read_sealed(const LogState& s, std::size
   if (!open) return base::fail(Errc::kUnavailable, "the segment is not open");
   return read_segment({.file = open->file,
                        .offsets = open->offsets,
-                       .base = segment->base(),
-                       .end = s.end_of(i),
-                       .size_bytes = segment->size_bytes(),
+                       .facts = {.base = segment->base(),
+                                 .size_bytes = segment->size_bytes(),
+                                 .end = s.end_of(i),
+                                 .epochs = &s.epochs.all()},
+                       .trusted_from = segment->files()->trusted_from,
                        .stop = std::nullopt},
                       request, end, MayWait::kNo);
 }
@@ -47,15 +49,17 @@ base::Result<std::optional<ReadResult>> read_sealed(const LogState& s, std::size
 base::Result<std::optional<ReadResult>> read_active(LogState& s, const ReadRequest& request, Offset end) {
   ReadSource source{.file = s.active.file(),
                     .offsets = s.active.offsets(),
-                    .base = s.active.base(),
-                    .end = s.log_end,
-                    .size_bytes = s.active.size_bytes(),
+                    .facts = {.base = s.active.base(),
+                              .size_bytes = s.active.size_bytes(),
+                              .end = s.log_end,
+                              .epochs = &s.epochs.all()},
+                    .trusted_from = s.active.files().trusted_from,
                     .stop = std::nullopt};
-  if (const auto cached = s.tail.locate(end); cached && cached->segment_base == source.base)
+  if (const auto cached = s.tail.locate(end); cached && cached->segment_base == source.facts.base)
     source.stop = cached->position;
   TRY_ASSIGN(auto result, read_segment(source, request, end, MayWait::kNo));
   // This reader may read from memory from now on.
-  if (result && source.size_bytes - result->start.position <= s.tail.bytes_max()) s.tail.note_reader();
+  if (result && source.facts.size_bytes - result->start.position <= s.tail.bytes_max()) s.tail.note_reader();
   return result;
 }
 

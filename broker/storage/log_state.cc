@@ -43,7 +43,8 @@ LogView LogState::view() const {
           .high_watermark = high_watermark,
           .last_stable = last_stable(),
           .generation = files->generation,
-          .is_gapless = !may_have_gaps()};
+          .is_gapless = !may_have_gaps(),
+          .epochs = epochs.snapshot()};
 }
 
 Offset LogState::last_stable() const {

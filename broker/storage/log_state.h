@@ -97,14 +97,16 @@ struct LogState {
   }
 
   // --- Recovery (recovery.cc)
+  // The last run is known to have flushed the batches below this offset.
+  Offset flushed_end() const { return options.is_clean ? Offset{INT64_MAX} : options.recovery_point; }
   base::Result<> load();
   base::Result<> load_file_names();
   base::Result<> load_epochs();
   base::Result<> check_committed_end();
   base::Result<> recover_segments();
   void check_gap(Offset next_base);
-  base::Result<> recover_active(const Segment& segment, Offset limit);  // Offsets from `limit` on are bad.
-  base::Result<std::optional<std::string>> scan_active(const Segment& segment, Offset limit);
+  base::Result<> recover_active(const Segment& segment, const SegmentFacts& facts);
+  base::Result<std::optional<std::string>> scan_active(const SegmentFacts& facts);
   base::Result<> cut_active(std::int64_t file_bytes, const std::string& reason);
   base::Result<> rebuild_producers(Offset snapshot_max);
 };

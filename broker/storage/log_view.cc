@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "broker/storage/batch_scanner.h"
+#include "broker/storage/checked_scanner.h"
 #include "kafka/compression.h"
 #include "kafka/decompression_memory.h"
 #include "kafka/record.h"
@@ -40,19 +40,28 @@ base::Result<std::optional<TimestampOffset>> first_record(const kafka::RecordBat
 // From the batch that holds `from` on: the first record that `is_match` accepts, in the first batch that
 // `is_candidate` accepts and that has one.
 template <typename Candidate, typename Match>
-base::Result<std::optional<TimestampOffset>> search(const Segment& segment, Offset from,
+base::Result<std::optional<TimestampOffset>> search(const LogView& view, std::size_t i, Offset from,
                                                     Candidate is_candidate, Match is_match) {
-  TRY_ASSIGN(const OpenSegmentPtr open, segment.open());
-  BatchScanner scanner(*open->file, open->offsets.lookup(from), segment.size_bytes(),
-                       BatchScanner::kScanBytes);
+  TRY_ASSIGN(const OpenSegmentPtr open, view.segment(i)->open());
+  CheckedScanner scanner(*open->file, view.facts_of(i), BatchScanner::kScanBytes);
+  TRY(scanner.seek(open->offsets, from));
   while (true) {
-    TRY_ASSIGN(const auto header, scanner.next());
-    if (!header) return std::nullopt;
-    if (header->last_offset() < from || !is_candidate(*header)) continue;
-    TRY_ASSIGN(const auto batch, scanner.whole());
+    TRY_ASSIGN(const auto checked, scanner.next());
+    if (!checked) return std::nullopt;
+    if (checked->next_offset != kafka::kNoOffset && checked->next_offset <= from) continue;
+    if (checked->state != CheckedBatch::State::kUnreadable && !is_candidate(checked->view())) continue;
+    if (checked->state != CheckedBatch::State::kIntact)
+      return base::fail(corruption_error(*open->file, *checked));
+    TRY_ASSIGN(const auto batch, scanner.whole(*checked));
     TRY_ASSIGN(const auto found, first_record(batch, is_match));
     if (found) return found;
   }
+}
+
+// A flipped bit can make one entry of a time index point too far, but not the entry before it as well.
+Offset safe_lookup(TimeIndex times, std::int64_t timestamp) {
+  times.truncate_to(times.lookup(timestamp));
+  return times.lookup(timestamp);
 }
 
 }  // namespace
@@ -77,6 +86,13 @@ base::Error classify_read_error(const Segment& segment, const base::Error& error
                                             segment.path(), segment.size_bytes())};
 }
 
+SegmentFacts LogView::facts_of(std::size_t i) const {
+  return {.base = segment(i)->base(),
+          .size_bytes = segment(i)->size_bytes(),
+          .end = end_of(i),
+          .epochs = epochs.get()};
+}
+
 std::size_t LogView::index_of(Offset offset) const {
   if (active->base() <= offset) return sealed_segments.size();
   return sealed_segments.index_of(offset);
@@ -94,7 +110,7 @@ base::Result<std::optional<TimestampOffset>> LogView::offset_for_timestamp(std::
     TRY_ASSIGN(const TimeIndex times, at.times());
     TRY_ASSIGN(const auto found,
                search(
-                   at, std::max(times.lookup(timestamp), local_start),
+                   *this, i, std::max(safe_lookup(times, timestamp), local_start),
                    [&](const kafka::RecordBatchView& batch) { return batch.max_timestamp() >= timestamp; },
                    [&](const kafka::Record& record) {
                      return record.timestamp >= timestamp && record.offset >= local_start;
@@ -105,19 +121,19 @@ base::Result<std::optional<TimestampOffset>> LogView::offset_for_timestamp(std::
 }
 
 base::Result<std::optional<TimestampOffset>> LogView::offset_of_max_timestamp() const {
-  const Segment* latest = nullptr;
+  std::optional<std::size_t> latest;
   LargestTimestamp largest;
   for (std::size_t i = 0; i < size(); ++i) {
     const Segment& at = *segment(i);
     if (at.size_bytes() == 0) continue;
     TRY_ASSIGN(const LargestTimestamp its, at.largest_timestamp_for_lookup());
     if (its.timestamp <= largest.timestamp) continue;
-    latest = &at;
+    latest = i;
     largest = its;
   }
-  if (latest == nullptr) return std::nullopt;
+  if (!latest) return std::nullopt;
   return search(
-      *latest, std::max(largest.offset, latest->base()),
+      *this, *latest, std::max(largest.offset, segment(*latest)->base()),
       [&](const kafka::RecordBatchView& batch) { return batch.max_timestamp() == largest.timestamp; },
       [&](const kafka::Record& record) { return record.timestamp == largest.timestamp; });
 }
@@ -132,9 +148,8 @@ base::Result<ReadResult> LogView::read(const ReadRequest& request) const {
     TRY_ASSIGN(const OpenSegmentPtr open, segment(i)->open());
     const ReadSource source{.file = open->file,
                             .offsets = open->offsets,
-                            .base = segment(i)->base(),
-                            .end = end_of(i),
-                            .size_bytes = segment(i)->size_bytes(),
+                            .facts = facts_of(i),
+                            .trusted_from = segment(i)->files()->trusted_from,
                             .stop = std::nullopt};
     auto read = read_segment(source, request, stop, MayWait::kYes);
     if (!read && segment(i) != active) return base::fail(classify_read_error(*segment(i), read.error()));

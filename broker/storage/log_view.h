@@ -23,8 +23,6 @@
 
 namespace penstock::storage {
 
-class LeaderEpochCache;
-
 struct LogView {
   SegmentList sealed_segments;
   SegmentPtr active;  // What was appended to, as it was.
@@ -48,6 +46,8 @@ struct LogView {
   }
   // Where the next one begins.
   Offset end_of(std::size_t i) const { return i + 1 < size() ? segment(i + 1)->base() : log_end; }
+  // The result borrows the view's leader epochs.
+  SegmentFacts facts_of(std::size_t i) const;
   // The one whose range holds `offset`; the first for what lies below it.
   std::size_t index_of(Offset offset) const;
 

@@ -1,10 +1,13 @@
 // meta.properties, in the format of java.util.Properties.
+#include "broker/storage/meta_properties.h"
+
 #include <fmt/format.h>
 
 #include <ctime>
 
 #include "base/config.h"
 #include "broker/storage/checkpoint_file.h"
+#include "broker/storage/flipped_bit.h"
 #include "broker/storage/log_directory.h"
 
 namespace penstock::storage {
@@ -14,6 +17,18 @@ namespace {
 using base::Errc;
 
 constexpr std::string_view kFileName = "meta.properties";
+
+// A comment behind the two IDs holds their checksum. The other lines are compared with the config.
+constexpr ChecksumTrailer kPropertiesTrailer{"#crc32c:", "\n"};
+
+// Any other mismatch is no error, because Kafka's users edit this file.
+std::string correct_ids(std::string_view text) {
+  const std::size_t trailer = text.find(kPropertiesTrailer.before);
+  if (trailer == std::string_view::npos) return std::string(text);
+  std::string checked(text.substr(0, trailer + with_checksum("", kPropertiesTrailer).size()));
+  verify_checksum(checked, kPropertiesTrailer);
+  return checked + std::string(text.substr(checked.size()));
+}
 
 std::string escape(std::string_view value) {
   std::string out;
@@ -30,7 +45,7 @@ base::Result<MetaProperties> read_meta_properties(base::Disk& disk, const std::s
   const std::string path = fmt::format("{}/{}", directory, kFileName);
   if (!disk.exists(path)) return base::fail(Errc::kNotFound, fmt::format("{} is not formatted", directory));
   TRY_ASSIGN(const base::Bytes content, base::read_file(disk, path, 1 << 20));
-  auto parsed = base::parse_properties(base::as_text(content));
+  auto parsed = base::parse_properties(correct_ids(base::as_text(content)));
   if (!parsed) return base::fail(Errc::kCorrupt, fmt::format("{}: {}", path, parsed.error().what()));
   base::Properties& properties = *parsed;
   // A broker that has migrated from ZooKeeper keeps version 0, to which Kafka adds a directory ID.
@@ -65,6 +80,15 @@ base::Result<MetaProperties> read_meta_properties(base::Disk& disk, const std::s
   return meta;
 }
 
+base::Result<> correct_meta_properties(base::Disk& disk, const std::string& directory) {
+  const std::string path = fmt::format("{}/{}", directory, kFileName);
+  TRY_ASSIGN(const base::Bytes content, base::read_file(disk, path, 1 << 20));
+  const std::string corrected = correct_ids(base::as_text(content));
+  if (corrected == base::as_text(content)) return {};
+  report_correction(path);
+  return base::write_file_atomically(disk, path, base::as_bytes(corrected));
+}
+
 base::Result<> write_meta_properties(base::Disk& disk, const std::string& directory,
                                      const MetaProperties& meta, std::int64_t now_ms) {
   const std::time_t seconds = now_ms / 1000;
@@ -72,9 +96,10 @@ base::Result<> write_meta_properties(base::Disk& disk, const std::string& direct
   ::gmtime_r(&seconds, &utc);
   char date[64];
   std::strftime(date, sizeof date, "%a %b %d %H:%M:%S UTC %Y", &utc);
+  const std::string ids = fmt::format("#\n#{}\ncluster.id={}\ndirectory.id={}\n", date,
+                                      escape(meta.cluster_id), meta.directory_id.to_string());
   const std::string text =
-      fmt::format("#\n#{}\ncluster.id={}\ndirectory.id={}\nnode.id={}\nversion=1\n", date,
-                  escape(meta.cluster_id), meta.directory_id.to_string(), meta.node_id);
+      fmt::format("{}node.id={}\nversion=1\n", with_checksum(ids, kPropertiesTrailer), meta.node_id);
   return base::write_file_atomically(disk, fmt::format("{}/{}", directory, kFileName), base::as_bytes(text));
 }
 

@@ -2,14 +2,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <bit>
 
-#include "broker/storage/batch_scanner.h"
+#include "broker/storage/checked_scanner.h"
+#include "broker/storage/epoch_rebuild.h"
 #include "broker/storage/log_state.h"
 #include "broker/storage/logger.h"
 #include "broker/storage/producer_rebuild.h"
 #include "broker/storage/segment_audit.h"
-#include "kafka/record_validation.h"
 
 namespace penstock::storage {
 
@@ -23,18 +22,40 @@ bool strip_suffix(std::string_view& name, std::string_view suffix) {
   return true;
 }
 
-// The checksum of a batch covers neither its offset nor its epoch. Where one of them jumps, what comes next
-// tells whether that is right; behind the last batch one flipped bit is told from what compaction leaves out.
-bool is_misplaced(const kafka::RecordBatchView& batch, BatchScanner behind, Offset expected,
-                  LeaderEpoch epoch, bool may_have_gaps) {
-  if (batch.base_offset() == expected && batch.leader_epoch() == epoch) return false;
-  if (batch.leader_epoch() < epoch) return true;
-  const auto next = behind.next();
-  if (next && *next) {
-    return (*next)->base_offset() < batch.next_offset() || (*next)->leader_epoch() < batch.leader_epoch();
+enum class Remedy : std::uint8_t { kNone, kCorrect, kKeepForRepair, kTruncate };
+
+// A crash can only tear what was not flushed, and a torn write does not look like one flipped bit. Any other
+// corruption costs at most its own batch. A replica truncates only where it can fetch the records again.
+Remedy remedy_for(const CheckedBatch& batch, const LogOptions& options) {
+  const bool is_flushed = batch.next_offset != kafka::kNoOffset &&
+                          (options.is_clean || batch.next_offset <= options.recovery_point);
+  const bool is_only_copy = !options.has_other_replicas;
+  switch (batch.state) {
+    case CheckedBatch::State::kIntact:
+      return Remedy::kNone;
+    case CheckedBatch::State::kCorrectable:
+      if (!batch.is_guess || is_only_copy) return Remedy::kCorrect;
+      return is_flushed ? Remedy::kKeepForRepair : Remedy::kTruncate;
+    case CheckedBatch::State::kCorruptRecords:
+      return is_flushed || (is_only_copy && batch.flipped_byte) ? Remedy::kKeepForRepair : Remedy::kTruncate;
+    case CheckedBatch::State::kUnreadable:
+      return is_flushed && is_only_copy ? Remedy::kKeepForRepair : Remedy::kTruncate;
   }
-  const auto left_out = static_cast<std::uint64_t>(batch.base_offset().value() ^ expected.value());
-  return !may_have_gaps && std::has_single_bit(left_out);
+  return Remedy::kTruncate;
+}
+
+SegmentFacts facts_for_recovery(const LogState& log, const Segment& segment, const Segment* next,
+                                const LeaderEpochCache& epochs) {
+  const LogOptions& options = log.options;
+  return {.base = segment.base(),
+          .size_bytes = segment.size_bytes(),
+          .end = next == nullptr ? std::nullopt : std::optional(next->base()),
+          // A follower that trusted a raised offset would never fetch the records in the gap.
+          .suspects_gaps = !log.may_have_gaps() || (options.has_other_replicas && !options.is_clean),
+          .checkpointed_end = std::max(options.recovery_point, options.high_watermark),
+          .epochs = &epochs,
+          .epochs_end = log.flushed_end(),
+          .corrects_records = !options.has_other_replicas && must_correct_records(options.directory)};
 }
 
 }  // namespace
@@ -102,7 +123,7 @@ base::Result<> LogState::load_file_names() {
     std::string_view name = entry.name;
     const std::string full = options.directory + "/" + entry.name;
     listing.has_manifest |= name == kManifestFile;
-    if (entry.is_directory || name == kManifestFile) continue;
+    if (entry.is_directory || name == kManifestFile || epochs.note_file(name)) continue;
     if (name.ends_with(kDeletedSuffix) || name.ends_with(".tmp")) {
       TRY(files->disk.remove(full));
     } else if (strip_suffix(name, ".log")) {
@@ -121,7 +142,7 @@ base::Result<> LogState::load_file_names() {
     }
   }
   snapshots.set_offsets({listing.snapshots.begin(), listing.snapshots.end()});
-  const AuditOptions audit{.replayed_from = options.is_clean ? Offset{INT64_MAX} : options.recovery_point,
+  const AuditOptions audit{.replayed_from = flushed_end(),
                            .has_other_replicas = options.has_other_replicas,
                            .is_compacted = config.may_be_compacted()};
   TRY_ASSIGN(sealed, audit_segments(files, listing, audit));
@@ -134,20 +155,20 @@ base::Result<> LogState::load_file_names() {
 }
 
 base::Result<> LogState::load_epochs() {
-  TRY_ASSIGN(const bool is_known, epochs.load());
-  // Without a recovery point all batches are scanned anyway.
-  const bool is_scanned = !options.is_clean && options.recovery_point == Offset{0};
-  if (is_known && (epochs.all().latest() || is_scanned)) return {};
-  for (const SegmentPtr& segment : sealed.all()) {
-    TRY_ASSIGN(auto file, files->disk.open(segment->path(), base::OpenMode::kRead));
-    BatchScanner scanner(*file, 0, segment->size_bytes(), BatchScanner::kScanBytes);
-    auto batch = scanner.next();
-    for (; batch && *batch; batch = scanner.next())
-      epochs.assign((*batch)->leader_epoch(), (*batch)->base_offset());
-    if (!batch && batch.error().code() == Errc::kUnsupported && segment != sealed.all().back()) continue;
-    if (!batch && batch.error().code() != Errc::kCorrupt) return base::fail(batch.error());
+  TRY_ASSIGN(const EpochHistory::Loaded loaded, epochs.load());
+  if (loaded == EpochHistory::Loaded::kUnreadable) return rebuild_epochs(epochs, sealed);
+  if (loaded == EpochHistory::Loaded::kUnverified) {
+    TRY_ASSIGN(const bool agrees, agrees_with_batches(epochs.all(), sealed, log_start, flushed_end()));
+    if (!agrees) {
+      logger.warn("Rebuilding the leader epoch checkpoint of {}, which contradicts the log",
+                  options.directory);
+      return rebuild_epochs(epochs, sealed);
+    }
+    TRY(epochs.adopt());
   }
-  return {};
+  // Without a recovery point all batches are scanned anyway.
+  if (epochs.all().latest() || flushed_end() == Offset{0}) return {};
+  return rebuild_epochs(epochs, sealed);
 }
 
 // No crash explains a log that ends before records that were both flushed and committed. The checkpoints that
@@ -162,8 +183,7 @@ base::Result<> LogState::check_committed_end() {
   return files->disk.sync_directory(options.directory);
 }
 
-// Makes every segment from the recovery point on active in turn, and scans it. A bad batch ends the log
-// there.
+// Makes every segment from the recovery point on active in turn, and scans it.
 base::Result<> LogState::recover_segments() {
   report.was_clean = options.is_clean;
   // From the last flushed batch on: if its segment was cut just before the crash, the cut may not have
@@ -175,12 +195,15 @@ base::Result<> LogState::recover_segments() {
     if (sealed[i]->is_incomplete()) first = i + 1;
   }
   std::vector<SegmentPtr> found = sealed.replace(first, sealed.size() - first);
+  // The scan changes the history.
+  const std::shared_ptr<const LeaderEpochCache> saved_epochs = epochs.snapshot();
   std::size_t next = 0;
   while (true) {
     const Segment& segment = *found[next++];
     const bool is_last = next == found.size();
     log_end = segment.base();
-    TRY(recover_active(segment, is_last ? Offset{INT64_MAX} : found[next]->base()));
+    TRY(recover_active(
+        segment, facts_for_recovery(*this, segment, is_last ? nullptr : found[next].get(), *saved_epochs)));
     if (!is_last && report.bad_position < 0) check_gap(found[next]->base());
     if (is_last || report.bad_position >= 0) break;
     const SegmentPtr whole = active.seal();
@@ -215,12 +238,17 @@ void LogState::check_gap(Offset next_base) {
 }
 
 // The active segment and the log's end, from the files of its last segment so far.
-base::Result<> LogState::recover_active(const Segment& segment, Offset limit) {
-  TRY_ASSIGN(active, ActiveSegment::open(segment, options.is_clean, options.recovery_point));
+base::Result<> LogState::recover_active(const Segment& segment, const SegmentFacts& facts) {
+  // The producers are replayed from their newest flushed snapshot, so the batches behind it are verified too.
+  Offset trusted_end = options.has_producer_state ? Offset{0} : options.recovery_point;
+  for (const Offset snapshot : snapshots.offsets()) {
+    if (snapshot <= options.recovery_point) trusted_end = std::max(trusted_end, snapshot);
+  }
+  TRY_ASSIGN(active, ActiveSegment::open(segment, options.is_clean, trusted_end));
   producers_known_until = active.producers_known_until(producers_known_until);
   while (true) {
     const std::int64_t from = active.scan_from();
-    TRY_ASSIGN(const auto damage, scan_active(segment, limit));
+    TRY_ASSIGN(const auto damage, scan_active(facts));
     if (!damage) return {};
     if (from == 0 || active.size_bytes() > from) return cut_active(segment.size_bytes(), *damage);
     // The first batch is damaged, and only the batch before it tells where the log ends.
@@ -229,49 +257,46 @@ base::Result<> LogState::recover_active(const Segment& segment, Offset limit) {
 }
 
 // Adds the batches from the last index entry on. If it stops before the segment's end, it returns why.
-base::Result<std::optional<std::string>> LogState::scan_active(const Segment& segment, Offset limit) {
-  const bool is_crc_checked = !options.is_clean;
+base::Result<std::optional<std::string>> LogState::scan_active(const SegmentFacts& facts) {
+  base::File& file = *active.file();
   const std::int64_t from = active.scan_from();
-  BatchScanner scanner(*active.file(), from, segment.size_bytes(),
-                       is_crc_checked ? BatchScanner::kScanBytes : BatchScanner::kLookupBytes);
-  Offset expected = segment.base();
-  LeaderEpoch epoch{-1};
+  CheckedScanner scanner(file, facts,
+                         options.is_clean ? BatchScanner::kLookupBytes : BatchScanner::kScanBytes);
+  if (from > 0) {
+    // The index entry confirms the offset of its batch.
+    scanner.start_at(from, facts.base);
+    TRY_ASSIGN(const auto first, scanner.peek());
+    if (first)
+      scanner.start_at(from,
+                       std::max(facts.base, kafka::RecordBatchView::parse_header(*first)->base_offset()));
+  }
   while (true) {
-    const auto header = scanner.next();
-    if (!header) {
-      // Only damage is cut off. A read that failed says nothing of what is there.
-      if (header.error().code() != Errc::kCorrupt) return base::fail(header.error());
-      return header.error().what();
+    TRY_ASSIGN(const auto batch, scanner.next());
+    if (!batch) return std::nullopt;
+    const Remedy remedy = remedy_for(*batch, options);
+    if (remedy == Remedy::kTruncate) return batch->reason;
+    if (remedy == Remedy::kCorrect) TRY(write_correction(file, *batch));
+    if (remedy == Remedy::kKeepForRepair) {
+      logger.error(
+          "Corruption found in segment {}. Fetches of this batch fail until it is repaired, and all other "
+          "batches are kept.",
+          corruption_error(file, *batch).what());
+      report.needs_repair = true;
     }
-    if (!*header) return std::optional<std::string>();
-    kafka::RecordBatchView batch = **header;
-    const bool is_indexed = scanner.position() == from && from > 0;
-    if (batch.base_offset() < expected || batch.last_offset() >= limit ||
-        batch.last_offset() - segment.base() > INT32_MAX) {
-      return fmt::format("offset {} is out of order", batch.base_offset());
+    if (!options.is_clean) report.scanned_bytes += batch->size_bytes;
+    log_end = batch->next_offset;
+    if (batch->state == CheckedBatch::State::kUnreadable) {
+      active.skip(batch->size_bytes);
+      continue;
     }
-    if (is_crc_checked) {
-      TRY_ASSIGN(batch, scanner.whole());
-      if (auto sound = kafka::check_batch(batch); !sound) return sound.error().what();
-      if (is_indexed) expected = batch.base_offset();  // The index confirms the offset, but not the epoch.
-      BatchScanner behind(*active.file(), scanner.next_position(), segment.size_bytes(),
-                          BatchScanner::kLookupBytes);
-      if (is_misplaced(batch, std::move(behind), expected, epoch, may_have_gaps())) {
-        return fmt::format(
-            "unexpected batch at offset {} with leader epoch {} after offset {} with leader epoch {}",
-            batch.base_offset(), batch.leader_epoch(), expected - 1, epoch);
-      }
-      epoch = batch.leader_epoch();
-      report.scanned_bytes += static_cast<std::int64_t>(batch.size_bytes());
-    }
-    if (is_indexed) {
-      active.add_indexed(batch);
+    const kafka::RecordBatchView view = batch->view();
+    if (batch->position == from && from > 0) {
+      active.add_indexed(view);
     } else {
-      active.add(batch);
+      active.add(view);
     }
-    epochs.assign(batch.leader_epoch(), batch.base_offset());
-    report.last_batch = batch.base_offset();
-    log_end = expected = batch.next_offset();
+    epochs.assign(view.leader_epoch(), view.base_offset());
+    report.last_batch = view.base_offset();
   }
 }
 

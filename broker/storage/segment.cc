@@ -4,7 +4,8 @@
 
 #include <algorithm>
 
-#include "broker/storage/batch_scanner.h"
+#include "base/crc32c.h"
+#include "broker/storage/checked_scanner.h"
 #include "broker/storage/logger.h"
 
 namespace penstock::storage {
@@ -70,8 +71,10 @@ bool Segment::needs_repair() const {
 }
 
 ManifestEntry Segment::manifest_entry() const {
-  const auto aborted = known_aborted();
-  return {.size_bytes = size_bytes_, .aborted_count = aborted ? std::ssize(*aborted) : 0};
+  const AbortedList aborted = known_aborted().value_or(AbortedList());
+  return {.size_bytes = size_bytes_,
+          .aborted_count = std::ssize(aborted),
+          .aborted_crc = base::crc32c(encode_aborted(aborted))};
 }
 
 void Segment::note_aborted_lost() const {
@@ -136,22 +139,26 @@ base::Result<SegmentContents> Segment::rebuild_indexes(std::shared_ptr<base::Fil
   OffsetIndex offsets(base_);
   SegmentContents contents;
   contents.times = TimeIndex(base_);
-  BatchScanner scanner(*file, 0, size_bytes_, BatchScanner::kScanBytes);
+  CheckedScanner scanner(*file, {.base = base_, .size_bytes = size_bytes_}, BatchScanner::kScanBytes);
   std::int64_t since_index = 0;
   while (true) {
-    TRY_ASSIGN(const auto batch, scanner.next());
-    if (!batch) break;
-    if (batch->max_timestamp() > contents.largest.timestamp)
-      contents.largest = {batch->max_timestamp(), batch->last_offset()};
+    TRY_ASSIGN(const auto checked, scanner.next());
+    if (!checked) break;
+    if (checked->state == CheckedBatch::State::kUnreadable)
+      return base::fail(corruption_error(*file, *checked));
+    const kafka::RecordBatchView batch = checked->view();
+    if (batch.max_timestamp() > contents.largest.timestamp)
+      contents.largest = {batch.max_timestamp(), batch.last_offset()};
     if (since_index > log_->index_interval_bytes) {
-      offsets.append(batch->last_offset(), scanner.position());
+      offsets.append(batch.last_offset(), checked->position);
       contents.times.append(contents.largest.timestamp, contents.largest.offset);
       since_index = 0;
     }
-    since_index += static_cast<std::int64_t>(batch->size_bytes());
+    since_index += static_cast<std::int64_t>(batch.size_bytes());
   }
   contents.times.append(contents.largest.timestamp, contents.largest.offset);
   TRY(log_->write_indexes(*files_, base_, offsets, contents.times));
+  remember(&Memory::are_times_verified, true);
   contents.open = std::make_shared<const OpenSegment>(std::move(file), std::move(offsets));
   return contents;
 }
@@ -181,7 +188,7 @@ base::Result<> Segment::renew_aborted(const AbortedList& aborted) const {
 
 // A time index that lost its last entries looks intact, and would make retention delete the segment too
 // early. Only the batches behind its last entry can show that. With ascending timestamps there are few of
-// them.
+// them. The last entry itself must match its batch.
 base::Result<bool> Segment::is_time_index_wrong(const TimeIndex& times) const {
   if (memory().are_times_verified) return false;
   // Nothing is cached: a lookup by time checks many segments that it does not read.
@@ -193,12 +200,17 @@ base::Result<bool> Segment::is_time_index_wrong(const TimeIndex& times) const {
   if (content && !times.is_empty())
     from = OffsetIndex::decode(base_, *content, size_bytes_).lookup(times.last_offset());
   BatchScanner scanner(*file, from, size_bytes_, BatchScanner::kScanBytes);
+  bool is_confirmed = times.is_empty() || is_incomplete();
   while (true) {
     const auto batch = scanner.next();
     // The index is the best evidence for batches that are corrupt.
     if (!batch && batch.error().code() != Errc::kCorrupt) return base::fail(batch.error());
-    if (!batch || !*batch) break;
+    if (!batch) break;
+    if (!*batch && !is_confirmed) return true;
+    if (!*batch) break;
     if ((*batch)->max_timestamp() > times.last_timestamp()) return true;
+    is_confirmed |=
+        (*batch)->max_timestamp() == times.last_timestamp() && (*batch)->last_offset() >= times.last_offset();
   }
   remember(&Memory::are_times_verified, true);
   return false;
@@ -212,8 +224,8 @@ base::Result<TimeIndex> Segment::times() const {
     bool is_intact = false;
     TimeIndex times = TimeIndex::decode(base_, *content, &is_intact);
     if (is_intact) {
-      TRY_ASSIGN(const bool is_truncated, is_time_index_wrong(times));
-      if (!is_truncated) return times;
+      TRY_ASSIGN(const bool is_wrong, is_time_index_wrong(times));
+      if (!is_wrong) return times;
     }
   }
   TRY_ASSIGN(const OpenSegmentPtr opened, open());
@@ -267,8 +279,8 @@ base::Result<std::int64_t> Segment::newest_ms() const {
       const TimeIndex times = TimeIndex::decode(base_, *content, &is_intact);
       newest = times.last_timestamp();
       if (is_intact && newest >= 0) {
-        TRY_ASSIGN(const bool is_truncated, is_time_index_wrong(times));
-        is_intact = !is_truncated;
+        TRY_ASSIGN(const bool is_wrong, is_time_index_wrong(times));
+        is_intact = !is_wrong;
       }
     }
     if (!is_intact || newest < 0) {

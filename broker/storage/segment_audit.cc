@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/crc32c.h"
 #include "base/metrics.h"
 #include "broker/storage/batch_scanner.h"
 #include "broker/storage/logger.h"
@@ -53,9 +54,9 @@ class TransactionIndexRebuild {
     view_.sealed_segments = segments;
   }
 
-  // Returns the number of entries. ERRORS: kCorrupt (the batches are unreadable), kIo, kNoSpace,
-  // kLimitExceeded.
-  base::Result<std::int64_t> rebuild(std::size_t i) {
+  // Returns the new content of the index, which keeps the entries of `content` unless that is corrupt.
+  // ERRORS: kCorrupt (the batches are unreadable), kIo, kNoSpace, kLimitExceeded.
+  base::Result<base::Bytes> rebuild(std::size_t i, const base::Bytes& content, bool is_corrupt) {
     const Segment& segment = *view_.segment(i);
     const LogFiles& files = *segment.log_files();
     if (segment.is_incomplete()) return base::fail(base::Errc::kCorrupt, "the segment is incomplete");
@@ -64,23 +65,21 @@ class TransactionIndexRebuild {
       TRY_ASSIGN(producers_, transactions_before(view_, i));
     }
     // Entries that are still there stay: compaction may have removed the batches of their transactions.
-    const auto content =
-        base::read_file(files.disk, files.path(segment.base(), ".txnindex"), kSideFileBytesMax);
-    if (!content && content.error().code() != base::Errc::kNotFound) return base::fail(content.error());
-    bool is_intact = true;
-    const AbortedList stored = content ? decode_aborted(*content, segment.base(), &is_intact) : AbortedList();
+    bool is_intact = false;
+    const AbortedList stored =
+        is_corrupt ? AbortedList() : decode_aborted(content, segment.base(), &is_intact);
     std::map<Offset, AbortedEntry> by_marker;
     for (const AbortedEntry& entry : stored) by_marker.emplace(entry.last_offset, entry);
     TRY(scan(segment, by_marker));
     next_ = i + 1;
-    if (is_intact && by_marker.size() == stored.size()) return std::ssize(by_marker);
+    if (is_intact && by_marker.size() == stored.size()) return content;
     AbortedList rebuilt;
     for (const auto& [marker, entry] : by_marker) rebuilt.push_back(entry);
     TRY(segment.renew_aborted(rebuilt));
     transaction_indexes_rebuilt.add();
-    logger.warn("Rebuilt the transaction index of {}: it had {} of {} aborted transactions", segment.path(),
+    logger.warn("Rebuilt the transaction index of {}: it had {} valid entries of {}", segment.path(),
                 stored.size(), rebuilt.size());
-    return std::ssize(by_marker);
+    return encode_aborted(rebuilt);
   }
 
  private:
@@ -114,12 +113,17 @@ class TransactionIndexRebuild {
   std::optional<std::size_t> next_;
 };
 
-base::Result<std::int64_t> count_aborted(const LogFiles& files, const SegmentListing& listing,
-                                         Offset offset) {
-  if (!listing.indexes.contains(segment_file_name(offset, ".txnindex"))) return 0;
-  TRY_ASSIGN(const auto file, files.disk.open(files.path(offset, ".txnindex"), base::OpenMode::kRead));
-  TRY_ASSIGN(const std::int64_t size, file->size());
-  return size / static_cast<std::int64_t>(kAbortedEntryBytes);
+base::Result<base::Bytes> read_aborted(const LogFiles& files, const SegmentListing& listing, Offset offset) {
+  if (!listing.indexes.contains(segment_file_name(offset, ".txnindex"))) return base::Bytes();
+  return base::read_file(files.disk, files.path(offset, ".txnindex"), kSideFileBytesMax);
+}
+
+// Returns the manifest's fields for at most `count_max` entries of a transaction index.
+ManifestEntry describe_aborted(base::ByteSpan content, std::int64_t count_max = INT64_MAX) {
+  const std::size_t count =
+      std::min(content.size() / kAbortedEntryBytes, static_cast<std::size_t>(count_max));
+  return {.aborted_count = static_cast<std::int64_t>(count),
+          .aborted_crc = base::crc32c(content.first(count * kAbortedEntryBytes))};
 }
 
 // Returns whether the producer snapshot behind segment `i` shows that a transaction has ended in the log.
@@ -151,32 +155,40 @@ std::size_t first_unproven(const LogFiles& files, const SegmentList& segments, b
   return first;
 }
 
-// Returns the number of entries that the manifest must record for the transaction index of segment `i`.
-base::Result<std::int64_t> verify_aborted(const SegmentList& segments, std::size_t i,
-                                          const SegmentListing& listing, bool is_unproven,
-                                          TransactionIndexRebuild& rebuild) {
+// Returns what the manifest must record for the transaction index of segment `i`.
+base::Result<ManifestEntry> verify_aborted(const SegmentList& segments, std::size_t i,
+                                           const SegmentListing& listing, bool is_unproven,
+                                           TransactionIndexRebuild& rebuild) {
   const Segment& segment = *segments[i];
   const LogFiles& files = *segment.log_files();
-  TRY_ASSIGN(const std::int64_t count, count_aborted(files, listing, segment.base()));
+  TRY_ASSIGN(const base::Bytes content, read_aborted(files, listing, segment.base()));
+  const ManifestEntry found = describe_aborted(content);
   const auto known = files.manifest.entries().find(segment.base());
+  bool is_corrupt = false;
   if (known != files.manifest.entries().end()) {
-    if (count >= known->second.aborted_count) return count;
+    const ManifestEntry& recorded = known->second;
+    if (found.aborted_count >= recorded.aborted_count) {
+      is_corrupt = recorded.aborted_crc >= 0 &&
+                   describe_aborted(content, recorded.aborted_count).aborted_crc != recorded.aborted_crc;
+      if (!is_corrupt) return found;
+    }
   } else {
     // As in Kafka, a missing offset index puts the other indexes in doubt.
     const bool has_index = listing.indexes.contains(segment_file_name(segment.base(), ".index"));
-    if (segment.size_bytes() == 0 || (has_index && !is_unproven)) return count;
+    if (segment.size_bytes() == 0 || (has_index && !is_unproven)) return found;
   }
-  auto rebuilt = rebuild.rebuild(i);
-  if (rebuilt) return rebuilt;
+  const auto rebuilt = rebuild.rebuild(i, content, is_corrupt);
+  if (rebuilt) return describe_aborted(*rebuilt);
   // Unsupported records in an older segment must not take the newer ones offline.
   const bool is_skipped = rebuilt.error().code() == base::Errc::kUnsupported && i + 1 < segments.size();
-  if (!is_skipped && rebuilt.error().code() != base::Errc::kCorrupt) return rebuilt;
+  if (!is_skipped && rebuilt.error().code() != base::Errc::kCorrupt) return base::fail(rebuilt.error());
   logger.error(
       "Failed to rebuild the transaction index of {}: {}. read_committed fetches and compaction fail "
       "until the segment is repaired.",
       segment.path(), rebuilt.error().what());
   segment.note_aborted_lost();
-  return count + 1;  // The next start must not trust the file either.
+  // The next start must not trust the file either.
+  return is_corrupt ? known->second : ManifestEntry{.aborted_count = found.aborted_count + 1};
 }
 
 // Returns whether records are missing in front of the segment's last one. Truncation cannot cause that.
@@ -239,14 +251,15 @@ base::Result<SegmentList> audit_segments(const std::shared_ptr<LogFiles>& files,
   const std::size_t unproven_from = first_unproven(*files, segments, options.is_compacted);
   for (std::size_t i = 0; i < segments.size() && segments[i]->base() < options.replayed_from; ++i) {
     TRY_ASSIGN(const bool is_unproven, i < unproven_from ? false : may_have_markers(segments, i, listing));
-    TRY_ASSIGN(const std::int64_t aborted_count, verify_aborted(segments, i, listing, is_unproven, rebuild));
+    TRY_ASSIGN(const ManifestEntry aborted, verify_aborted(segments, i, listing, is_unproven, rebuild));
     const bool is_flushed = i + 1 < segments.size() && segments[i + 1]->base() <= options.replayed_from;
     // The active segment of a log without transactions needs no entry.
-    if (!is_flushed && !is_unproven && aborted_count == 0 &&
+    if (!is_flushed && !is_unproven && aborted.aborted_count == 0 &&
         !files->manifest.entries().contains(segments[i]->base()))
       continue;
     verified[segments[i]->base()] = {.size_bytes = is_flushed ? segments[i]->size_bytes() : 0,
-                                     .aborted_count = aborted_count};
+                                     .aborted_count = aborted.aborted_count,
+                                     .aborted_crc = aborted.aborted_crc};
   }
   TRY(files->manifest.record(verified));
   return segments;

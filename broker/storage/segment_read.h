@@ -1,8 +1,13 @@
 // Reading an open segment by offset, on a reactor (what is in memory) and beside it (whatever it takes).
 //
+// Batches that come from the disk are verified before they are returned, because clients check neither their
+// offsets nor, by default in librdkafka, their CRC. Those that this process wrote are not, while they are
+// cached.
+//
 // Threads: any.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -10,6 +15,7 @@
 #include "broker/storage/batch_scanner.h"
 #include "broker/storage/log_types.h"
 #include "broker/storage/offset_index.h"
+#include "broker/storage/segment_facts.h"
 
 namespace penstock::storage {
 
@@ -29,15 +35,14 @@ base::Result<std::optional<Place>> find_batch(base::File& file, const OffsetInde
 struct ReadSource {
   const std::shared_ptr<base::File>& file;
   const OffsetIndex& offsets;
-  Offset base;
-  Offset end;  // Where the next segment begins.
-  std::int64_t size_bytes = 0;
+  SegmentFacts facts;                       // Its `end` is set.
+  std::atomic<std::int64_t>& trusted_from;  // See SegmentFiles.
   // Where the first batch that may not be returned lies, if somebody knows.
   std::optional<std::int64_t> stop;
 };
 
 // Batches from request.from to `end`; nullopt when the segment has nothing there. A range of a file that is
-// returned is in memory. ERRORS: those of BatchScanner.
+// returned is in memory, and ends before a corrupt batch. ERRORS: those of BatchScanner.
 base::Result<std::optional<ReadResult>> read_segment(const ReadSource& source, const ReadRequest& request,
                                                      Offset end, MayWait may_wait);
 

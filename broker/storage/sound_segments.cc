@@ -3,23 +3,28 @@
 #include <fmt/format.h>
 
 #include "broker/storage/checkpoint_file.h"
+#include "broker/storage/flipped_bit.h"
 
 namespace penstock::storage {
 
 std::string encode_sound(const SoundSegments& sound) {
-  std::vector<std::string> lines;
+  std::string lines;
+  std::size_t count = 0;
   for (const auto& [log, segments] : sound) {
     for (const auto& [base, of] : segments) {
-      lines.push_back(fmt::format("{} {} {} {} {}", log, base, of.checked_ms,
-                                  static_cast<std::int64_t>(of.digest.content()),
-                                  static_cast<std::int64_t>(of.digest.places())));
+      ++count;
+      lines += fmt::format("{} {} {} {} {}\n", log, base, of.checked_ms,
+                           static_cast<std::int64_t>(of.digest.content()),
+                           static_cast<std::int64_t>(of.digest.places()));
     }
   }
-  return format_checkpoint(lines);
+  return format_checkpoint_with_checksum(count, lines);
 }
 
 base::Result<SoundSegments> decode_sound(std::string_view text) {
-  TRY_ASSIGN(const auto entries, parse_checkpoint(text, 5));
+  bool is_corrected = false;
+  TRY_ASSIGN(const auto entries, parse_checkpoint(text, 5, &is_corrected));
+  if (is_corrected) report_correction("scrub-checkpoint");
   SoundSegments sound;
   for (const auto& entry : entries) {
     TRY_ASSIGN(const std::int64_t base, parse_number(entry[1]));

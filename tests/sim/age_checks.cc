@@ -9,6 +9,7 @@
 #include "base/saturating.h"
 #include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/storage/checkpoint_file.h"
+#include "broker/storage/epoch_history.h"
 #include "broker/storage/log_files.h"
 #include "tests/sim/age_members.h"
 #include "tests/sim/age_plan.h"
@@ -239,12 +240,14 @@ void AgeChecks::look_at_files(const Sight& sight, testing::SimDisk& disk) {
   constexpr std::string_view kSuffixes[] = {".log", ".index", ".timeindex", ".txnindex", ".snapshot"};
   constexpr std::int64_t kSnapshotsMax = 2 * (AgePlan::kCompactionLagMs / AgePlan::kRollMs + 2);
   std::int64_t snapshots = 0;
+  int epoch_checksums = 0;
   std::set<std::string> strays;
   const std::string directory = log.directory() + "/";
   for (const std::string& path : disk.files(directory)) {
     const std::string name = path.substr(directory.size());
     if (name == "partition.metadata" || name == "leader-epoch-checkpoint" || name == "gapless" ||
-        name == storage::kManifestFile)
+        name == storage::kManifestFile ||
+        (name.starts_with(storage::kEpochChecksumPrefix) && ++epoch_checksums == 1))
       continue;
     const std::size_t dot = std::min(name.find('.'), name.size());
     const bool is_of_segment = std::ranges::count(kSuffixes, std::string_view(name).substr(dot)) > 0;

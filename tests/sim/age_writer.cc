@@ -16,7 +16,6 @@ namespace penstock::sim {
 using kafka::ErrorCode;
 
 namespace {
-constexpr int kWrittenReplicas = 3;
 constexpr std::uint64_t kSteadyKeys = 5;
 // A day has so many visits, less what the work itself takes.
 constexpr int kVisitsPerDay = 12;
@@ -28,7 +27,7 @@ void AgeWriter::start() {
 
 aio::Task<> AgeWriter::run(AgeWriter* self) {
   Client& client = self->client_;
-  co_await client.create_topic(self->options_.topic, 1, kWrittenReplicas, self->options_.configs);
+  co_await client.create_topic(self->options_.topic, 1, self->options_.replicas, self->options_.configs);
   while (true) {
     if (self->must_rest_) {
       self->is_resting_ = true;

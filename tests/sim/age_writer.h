@@ -20,10 +20,11 @@ namespace penstock::sim {
 class AgeWriter {
  public:
   struct Options {
-    std::string topic;  // Of one partition, with three replicas.
+    std::string topic;  // It has one partition.
     std::map<std::string, std::string> configs{};
     bool has_keys = false;
     std::size_t value_bytes = 40;
+    std::int16_t replicas = 3;
   };
   // A batch that was acknowledged.
   struct Written {

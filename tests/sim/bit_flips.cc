@@ -103,4 +103,30 @@ std::string flip_any_bit(testing::SimDisk& disk, base::Random& random) {
   return flip_in(disk, random, places);
 }
 
+std::string flip_bit_of_any_kind(testing::SimDisk& disk, base::Random& random) {
+  const bool is_segment = random.below(2) == 0;
+  std::map<std::string, std::vector<Place>> kinds;
+  for (const std::string& path : disk.files()) {
+    const base::Bytes bytes = read(disk, path);
+    if (bytes.empty() || path.contains("/.reserve") || path.ends_with(".log") != is_segment) continue;
+    std::string kind = path;
+    std::erase_if(kind, [](char c) { return c >= '0' && c <= '9'; });
+    Place place{.path = path, .to = std::ssize(bytes)};
+    if (path.ends_with("/meta.properties"))
+      place.to = static_cast<std::int64_t>(base::as_text(bytes).find("node.id"));
+    // The fields that no CRC covers are a small part of a segment.
+    if (is_segment && random.below(2) == 0) {
+      kafka::BatchCursor batches(bytes);
+      for (std::uint64_t count = 1; batches.remaining() > 0; ++count) {
+        if (random.below(count) == 0) place.from = static_cast<std::int64_t>(batches.position());
+        if (!batches.next().value_or(std::nullopt)) break;
+      }
+      place.to = std::min(place.to, place.from + std::int64_t{kafka::kBatchCrcAt});
+    }
+    kinds[kind].push_back(std::move(place));
+  }
+  const auto chosen = std::next(kinds.begin(), static_cast<std::ptrdiff_t>(random.below(kinds.size())));
+  return flip_in(disk, random, chosen->second);
+}
+
 }  // namespace penstock::sim

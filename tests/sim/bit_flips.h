@@ -10,13 +10,15 @@
 
 namespace penstock::sim {
 
-// In what a start looks at and can judge: the metadata log and its snapshots, the logs of partitions behind
-// their recovery points, indexes and states of producers. Older records are read when somebody wants them;
-// files with numbers in plain text have no checksum. Returns the file and the position.
+// In what a start looks at: the metadata log and its snapshots, the logs of partitions behind their recovery
+// points, indexes and states of producers. Returns the file and the position.
 std::string flip_checked_bit(testing::SimDisk& disk, base::Random& random);
 // In the metadata log.
 std::string flip_metadata_bit(testing::SimDisk& disk, base::Random& random);
 // In any file at all.
 std::string flip_any_bit(testing::SimDisk& disk, base::Random& random);
+// Every kind of file is equally likely, and half of the flips hit a segment. It spares the lines of
+// meta.properties behind its checksum, which keep a node from starting if they do not match its config.
+std::string flip_bit_of_any_kind(testing::SimDisk& disk, base::Random& random);
 
 }  // namespace penstock::sim

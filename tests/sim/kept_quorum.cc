@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "broker/raft/quorum_state.h"
 #include "broker/raft/snapshot.h"
+#include "broker/storage/text_checksum.h"
 #include "kafka/record_batch.h"
 
 namespace penstock::sim {
@@ -43,7 +44,9 @@ bool KeptQuorum::has_voted(int leader, int epoch) const {
 KeptQuorum kept_quorum(const testing::SimDisk& disk, const std::string& directory) {
   KeptQuorum kept;
   if (const auto text = disk.kept(directory + "/quorum-state")) {
-    if (const auto election = raft::parse_quorum_state(base::as_text(*text))) kept.election = *election;
+    std::string corrected(base::as_text(*text));
+    storage::verify_checksum(corrected, storage::kJsonTrailer);
+    if (const auto election = raft::parse_quorum_state(corrected)) kept.election = *election;
   }
   bool is_whole = true;
   for (const std::string& path : disk.kept_files(directory + "/")) {

@@ -36,6 +36,7 @@ Outcome run_deaths(std::uint64_t seed);
 Outcome run_demotions(std::uint64_t seed);
 Outcome run_disks(std::uint64_t seed);
 Outcome run_files(std::uint64_t seed);
+Outcome run_flips(std::uint64_t seed);
 Outcome run_groups(std::uint64_t seed);
 Outcome run_growth(std::uint64_t seed);
 Outcome run_load(std::uint64_t seed);

@@ -186,6 +186,8 @@ const std::vector<Scenario>& scenarios() {
        run_age},
       {"year", "the same for a year", run_year, 3600},
       {"rot", "three brokers whose disks lose a bit in each of 200 sealed segments", run_rot},
+      {"flips", "one broker or three: a bit flips in any kind of file after a clean stop or a kill",
+       run_flips},
       {"refetch",
        "three brokers with compacted topics: replicas are away for longer than delete.retention.ms",
        run_refetch},

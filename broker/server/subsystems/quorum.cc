@@ -6,6 +6,7 @@
 #include "broker/handlers/config.h"
 #include "broker/health/demotion.h"
 #include "broker/server/format/metadata_directory.h"
+#include "broker/storage/meta_properties.h"
 
 namespace penstock::server {
 
@@ -29,6 +30,7 @@ const base::Family demoted_broker(base::Family::kGauge, "penstock_demoted_broker
 base::Result<metadata::MetadataNodeOptions> QuorumSubsystem::node_options() {
   TRY_ASSIGN(const auto own,
              storage::read_meta_properties(node().environment->disk(), node().metadata_directory()));
+  TRY(storage::correct_meta_properties(node().environment->disk(), node().metadata_directory()));
   metadata::MetadataNodeOptions options;
   options.reactor = &node().control();
   options.raft_reactor = &node().environment->quorum();

@@ -157,8 +157,9 @@ void check_damage(Case& found, std::int32_t id, const BrokerFacts& broker) {
   if (is_told) finding.evidence.insert(finding.evidence.end(), pod->damage.begin(), pod->damage.end());
   finding.remedies = {
       {"Find the files and offsets in the broker's log, then start a replica that has them or restore the "
-       "files from a backup. Otherwise consumers stop at the corruption until you DELETE the records up to "
-       "its end with kafka-delete-records.sh",
+       "files from a backup. Otherwise consumers stop at the corrupt offsets until you reset them to the "
+       "next "
+       "offset. The partition's other records are intact",
        found.log_of(id, "corrupt|damage")}};
 }
 

@@ -260,7 +260,7 @@ TEST_P(LogScrubberTest, WhatNobodyElseHasIsToldAndTriedAgain) {
   host(1, {}, {1}, log_);
   append(0, 40);
   start();
-  disk_.corrupt(segment(0, 1), 100, 0x08);
+  disk_.corrupt(segment(0, 1), 65, 0x08);
   scheduler_.run_for(kInterval);
   EXPECT_EQ(metric("penstock_damaged_segments"), 1);
   const LogScrubber::Report report = scrubber_->report();
@@ -273,14 +273,30 @@ TEST_P(LogScrubberTest, WhatNobodyElseHasIsToldAndTriedAgain) {
   EXPECT_EQ(loss.reason, "no other in-sync replica is available");
   EXPECT_TRUE(asked_.empty());
   EXPECT_FALSE(manager_->has_failed());
-  disk_.corrupt(segment(0, 1), 100, 0x08);
+  disk_.corrupt(segment(0, 1), 65, 0x08);
   add_other_broker(1);
-  disk_.corrupt(segment(0, 1), 100, 0x08);
+  disk_.corrupt(segment(0, 1), 65, 0x08);
   scheduler_.run_for(kInterval);
   EXPECT_EQ(metric("penstock_damaged_segments"), 0);
   EXPECT_TRUE(scrubber_->report().losses.empty());
   EXPECT_EQ(scrubber_->report().mended, 1);
   EXPECT_EQ(asked_, std::vector{kafka::NodeId(2)});
+}
+
+TEST_P(LogScrubberTest, TheOnlyReplicaCorrectsAFlippedBitInAHeader) {
+  host(1, {}, {1}, log_);
+  append(0, 80);
+  start();
+  const base::Bytes before = content(0);
+  std::size_t i = 0;
+  for (const std::size_t at :
+       {kafka::kBatchBaseOffsetAt + 7, kafka::kBatchLengthAt + 2, kafka::kBatchLeaderEpochAt + 3,
+        kafka::kBatchMagicAt, kafka::kBatchCrcAt, kafka::kBatchProducerIdAt})
+    disk_.corrupt(segment(0, i++), static_cast<std::int64_t>(at), 0x08);
+  ASSERT_LT(i, log(0).segment_count());
+  scheduler_.run_for(kInterval);
+  EXPECT_EQ(content(0), before);
+  EXPECT_EQ(scrubber_->report().segments, 0);
 }
 
 TEST_P(LogScrubberTest, EachSegmentIsReadOnceInAnIntervalAlsoOverRestarts) {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/raft/acknowledged.h"
+#include "broker/raft/quorum_state.h"
 #include "broker/raft/snapshot.h"
 #include "broker/raft/storage_raft_log.h"
 #include "kafka/record_batch_builder.h"
@@ -165,10 +166,41 @@ TEST_F(LogDamageTest, WhicheverBitHasFlippedNothingBehindItStays) {
   }
 }
 
+TEST_F(LogDamageTest, TheOnlyVoterCorrectsAFlippedBitAnywhereInItsLogAndSnapshot) {
+  format(1);
+  write_three();
+  const auto whole = disk_.copy(testing::SimDisk::MadeOf::kBlocks);
+  const base::Bytes written = *base::read_file(disk_, kLog);
+  for (const std::string& path : {kLog, kDirectory + "/" + snapshot_file_name({})}) {
+    for (std::int64_t at = 0; at < std::ssize(*base::read_file(*whole, path)); ++at) {
+      SCOPED_TRACE(::testing::Message() << path << " at " << at);
+      disk_ = *whole->copy(testing::SimDisk::MadeOf::kBlocks);
+      disk_.corrupt(path, at, 0x10);
+      ASSERT_TRUE(check_repairable(disk_, kDirectory, key_of(1), kEpoch, {}));
+      const auto log = open();
+      ASSERT_TRUE(log) << log.error().what();
+      EXPECT_EQ(*base::read_file(disk_, kLog), written);
+    }
+  }
+}
+
+TEST_F(LogDamageTest, AFlippedBitInTheQuorumStateIsCorrected) {
+  format(3);
+  const ElectionState state{.epoch = kEpoch, .leader = NodeId(2), .voted = key_of(2)};
+  ASSERT_TRUE(write_quorum_state(disk_, kDirectory, state));
+  const std::string path = kDirectory + "/quorum-state";
+  for (std::int64_t bit = 0; bit < 8 * std::ssize(*base::read_file(disk_, path)); ++bit) {
+    const auto mask = static_cast<std::uint8_t>(1U << (bit % 8));
+    disk_.corrupt(path, bit / 8, mask);
+    EXPECT_EQ(read_quorum_state(disk_, kDirectory), state) << bit;
+    ASSERT_TRUE(open()) << "this rewrites the file, so the next flip is the only one again";
+  }
+}
+
 TEST_F(LogDamageTest, TheOnlyVoterDoesNotStartAndChangesNothing) {
   format(1);
   const auto positions = write_three();
-  disk_.corrupt(kLog, positions[1] + 100, 1);
+  disk_.corrupt(kLog, positions[1] + 100, 0x11);
   const auto before = *base::read_file(disk_, kLog);
   const auto refused = open();
   ASSERT_FALSE(refused);
@@ -206,7 +238,7 @@ TEST_F(LogDamageTest, StaticVotersAreProtectedLikeThoseInTheLog) {
   ASSERT_TRUE(disk_.create_directories(kDirectory));
   static_voters_ = {{.key = {NodeId(1), {}}}};
   const auto positions = write_three();
-  disk_.corrupt(kLog, positions[1] + 100, 1);
+  disk_.corrupt(kLog, positions[1] + 100, 0x11);
   EXPECT_FALSE(open()) << "the only voter would drop committed records";
   static_voters_.push_back({.key = {NodeId(2), {}}});
   const auto log = open();
@@ -333,7 +365,7 @@ TEST_F(DamageBeforeSnapshotTest, NothingIsLostWhenPowerFailsMeanwhile) {
 
 TEST_F(DamageBeforeSnapshotTest, MoreDamageBehindTheSnapshotIsToldByItself) {
   begin_with_snapshot_at(6);
-  disk_.corrupt(kLast, 100, 1);
+  disk_.corrupt(kLast, 100, 0x11);
   const auto refused = open_segments(disk_);
   ASSERT_FALSE(refused);
   EXPECT_NE(refused.error().what().find("truncate -s 0 '" + kLast), std::string::npos);

@@ -100,7 +100,7 @@ TEST(Snapshot, RoundTripsAndACutOneIsRefusedAtEveryLength) {
   const auto first_batch_bytes = static_cast<std::size_t>(kafka::claimed_batch_bytes(whole).value());
   for (std::size_t at = kafka::kBatchAttributesAt; at < first_batch_bytes; ++at) {
     base::Bytes damaged = whole;
-    damaged[at] ^= 0x10;
+    damaged[at] ^= 0x11;  // One flipped bit would be corrected.
     QuorumRecords ignored;
     EXPECT_EQ(read(damaged, ignored), -1) << "byte " << at;
   }

@@ -96,6 +96,20 @@ TEST_P(LeftoversTest, AnImageOfLongAgoChangesNothingOnTheDisk) {
   EXPECT_EQ(end_of(1), Offset(2));
 }
 
+TEST_P(LeftoversTest, AFlippedBitInTheTopicIdMakesNoStray) {
+  host(1);
+  produce({0});
+  // These positions are in the version, and in the ID.
+  for (const std::int64_t position : {9, 25}) {
+    close();
+    disk_.corrupt(kDataDirectory + "/orders-0/partition.metadata", position, 0x02);
+    open();
+    settle(1);
+    EXPECT_EQ(end_of(0), Offset(2));
+    EXPECT_EQ(directories(), (Names{"orders-0"}));
+  }
+}
+
 TEST_P(LeftoversTest, ALogThatDoesNotSayWhoseItIsIsNobodys) {
   host(1);
   produce({0});

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/storage/checkpoint_file.h"
 #include "kafka/record_batch.h"
 #include "replica_manager_fixture.h"
 
@@ -150,7 +151,7 @@ TEST_P(OpenFilesTest, ATruncatedReplicaWaitsUntilItsCheckpointCanBeWritten) {
     ASSERT_FALSE(partition.is_truncation_unsaved());
     EXPECT_EQ(partition.role(), is_elected ? Role::kLeader : Role::kFollower);
     const auto saved = base::read_file(disk_, kDataDirectory + "/recovery-point-offset-checkpoint");
-    EXPECT_EQ(base::as_text(saved.value()), "0\n1\norders 0 0\n");
+    EXPECT_EQ(base::as_text(saved.value()), storage::format_checkpoint_with_checksum(1, "orders 0 0\n"));
   }
 }
 

@@ -2,6 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "broker/replication/replica_manager.h"
+#include "broker/storage/checkpoint_file.h"
+#include "broker/storage/epoch_history.h"
 #include "fixture.h"
 #include "kafka/record_batch.h"
 #include "tests/support/sim_disk.h"
@@ -88,14 +90,14 @@ TEST_F(ReplicaUpkeepTest, ACheckpointKeepsQuietPartitionsAndDropsRemovedOnes) {
   };
   lead(2);
   EXPECT_TRUE(run(manager_->append_and_commit(home_, key_of(0), batch_of(2), seconds(1))).is_ok());
-  EXPECT_EQ(saved(), "0\n2\norders 0 2\norders 1 0\n");
+  EXPECT_EQ(saved(), storage::format_checkpoint_with_checksum(2, "orders 0 2\norders 1 0\n"));
   EXPECT_TRUE(run(manager_->append_and_commit(home_, key_of(1), batch_of(3), seconds(1))).is_ok());
-  EXPECT_EQ(saved(), "0\n2\norders 0 2\norders 1 3\n");
+  EXPECT_EQ(saved(), storage::format_checkpoint_with_checksum(2, "orders 0 2\norders 1 3\n"));
   LocalChanges changes;
   changes.removed = {key_of(0)};
   changes.given_up.topics = {key_of(0).topic_id};
   run(finish(manager_->apply(home_, std::move(changes))));
-  EXPECT_EQ(saved(), "0\n1\norders 1 3\n");
+  EXPECT_EQ(saved(), storage::format_checkpoint_with_checksum(1, "orders 1 3\n"));
 }
 
 TEST_F(ReplicaUpkeepTest, AFollowerThatNeverFetchesLeavesTheIsrOfAQuietPartition) {
@@ -226,7 +228,8 @@ TEST_F(ReplicaUpkeepTest, FilesOfDeletedSegmentsStayForTheirDelay) {
   };
   const auto left = [this] {
     return std::ranges::count_if(disk_.files(), [](const std::string& name) {
-      return name.ends_with(".deleted") && !name.ends_with(storage::kManifestFile);
+      return name.ends_with(".deleted") && !name.ends_with(storage::kManifestFile) &&
+             !name.contains(storage::kEpochChecksumPrefix);
     });
   };
   delete_segments();
@@ -291,7 +294,7 @@ TEST_F(ReplicaUpkeepTest, ATruncationIsInTheCheckpointFilesBeforeAnythingIsAppen
   }
   ASSERT_TRUE(partition.log().flush());
   scheduler_.run_for(milliseconds(config_.high_watermark_checkpoint_interval_ms() + 100));
-  EXPECT_EQ(saved(), "0\n1\norders 0 8\n");
+  EXPECT_EQ(saved(), storage::format_checkpoint_with_checksum(1, "orders 0 8\n"));
 
   ASSERT_TRUE(partition.run_as_follower(&Follower::truncate_to_agreement,
                                         {.epoch = LeaderEpoch(1), .end_offset = Offset(4)}));
@@ -299,14 +302,14 @@ TEST_F(ReplicaUpkeepTest, ATruncationIsInTheCheckpointFilesBeforeAnythingIsAppen
   manager_->set(0).start_background_work(partition);
   scheduler_.run_for(milliseconds(200));
   EXPECT_FALSE(partition.is_flush_awaited());
-  EXPECT_EQ(saved(), "0\n1\norders 0 4\n");
+  EXPECT_EQ(saved(), storage::format_checkpoint_with_checksum(1, "orders 0 4\n"));
 
   // One that is elected then leads only after it.
   ASSERT_TRUE(partition.run_as_follower(&Follower::truncate_to_agreement,
                                         {.epoch = LeaderEpoch(1), .end_offset = Offset(2)}));
   host(1, 4);
   EXPECT_EQ(partition.role(), Role::kLeader);
-  EXPECT_EQ(saved(), "0\n1\norders 0 2\n");
+  EXPECT_EQ(saved(), storage::format_checkpoint_with_checksum(1, "orders 0 2\n"));
 }
 
 TEST_F(ReplicaUpkeepTest, FilesOfADeletedTopicStayForTheirDelayWhileTheDiskHasSpace) {

@@ -63,6 +63,10 @@ TEST_F(AbortedListTest, ADamagedListOfAbortedTransactionsIsNotBelieved) {
   ASSERT_TRUE(log_->close());
   disk_.corrupt("/data/orders-3/00000000000000000000.txnindex", 35, 0x08);
   open({.is_clean = true});
+  EXPECT_EQ(log_->view().aborted_transactions(Offset{0}, Offset{8})->size(), 4U) << "rebuilt at the start";
+  ASSERT_TRUE(log_->close());
+  open({.is_clean = true});
+  disk_.corrupt("/data/orders-3/00000000000000000000.txnindex", 35, 0x08);
   const auto aborted = log_->view().aborted_transactions(Offset{0}, Offset{8});
   ASSERT_FALSE(aborted);
   EXPECT_EQ(aborted.error().code(), base::Errc::kCorrupt);

@@ -429,7 +429,7 @@ TEST(LogDirectory, ALogThatLostWhatWasFlushedDoesNotTakeWhatFollowsForFlushed) {
   ASSERT_EQ((*log)->log_end_offset(), Offset{3});
   for (int i = 0; i < 9; ++i) append(**log, batch({}));
   log->reset();
-  disk.corrupt(file, third + 70, 1);  // Lost with the power: it was never flushed.
+  disk.corrupt(file, third + 70, 0x77);  // Lost with the power: it was never flushed.
   directory = open(disk, "/data");
   log = directory->open_log(kOrders, {});
   ASSERT_TRUE(log) << log.error().what();

@@ -215,7 +215,7 @@ TEST_F(LogTest, TellsDamageInTheMiddleFromATornTail) {
   const std::int64_t position = log->size_bytes();
   for (int i = 0; i < 5; ++i) append(*log, batch({}));
   log.reset();
-  disk_.corrupt("/data/orders-3/00000000000000000000.log", position + 70, 0x10);
+  disk_.corrupt("/data/orders-3/00000000000000000000.log", position + 70, 0x77);
   log = open(options());
   EXPECT_EQ(log->log_end_offset(), Offset{1});
   EXPECT_EQ(log->recovery().bad_position, position);
@@ -232,22 +232,22 @@ TEST_F(LogTest, OffsetsAndEpochsThatNoChecksumCoversMustFitTheBatchesAround) {
   log.reset();
   const std::string file = "/data/orders-3/00000000000000000000.log";
   const auto whole = disk_.copy(testing::SimDisk::MadeOf::kBlocks);
-  const auto end_with = [&](int damaged, std::size_t byte, std::uint8_t flip) {
+  const auto read_with = [&](int damaged, std::size_t byte, std::uint8_t flip) {
     disk_ = *whole->copy(testing::SimDisk::MadeOf::kBlocks);
     disk_.corrupt(file, positions[static_cast<std::size_t>(damaged)] + static_cast<std::int64_t>(byte), flip);
-    return open(options())->log_end_offset();
+    return read_all(*open(options()), Offset{0});
   };
-  EXPECT_EQ(end_with(0, 200, 0), Offset{6}) << "nothing is damaged";
+  const base::Bytes written = *base::read_file(disk_, file);
   for (int damaged = 0; damaged < 6; ++damaged) {
     SCOPED_TRACE(damaged);
-    EXPECT_EQ(end_with(damaged, kafka::kBatchBaseOffsetAt + 7, 0x40), Offset{damaged});
-    EXPECT_EQ(end_with(damaged, kafka::kBatchBaseOffsetAt + 3, 0x01), Offset{damaged});
+    EXPECT_EQ(read_with(damaged, kafka::kBatchBaseOffsetAt + 7, 0x40), written);
+    EXPECT_EQ(read_with(damaged, kafka::kBatchBaseOffsetAt + 3, 0x01), written);
     // Of the last batch nobody can tell: its leader may have written no other.
-    EXPECT_EQ(end_with(damaged, kafka::kBatchLeaderEpochAt + 3, 0x40), Offset{damaged == 5 ? 6 : damaged});
+    if (damaged < 5) EXPECT_EQ(read_with(damaged, kafka::kBatchLeaderEpochAt + 3, 0x40), written);
   }
 }
 
-TEST_F(LogTest, DamageInTheBatchWhereTheScanStartsEndsTheLogThere) {
+TEST_F(LogTest, AReplicaTruncatesAtAnUnreadableBatchWhereTheScanStarts) {
   auto log = open(options());
   std::vector<std::int64_t> positions;
   for (int i = 0; i < 6; ++i) {
@@ -257,6 +257,8 @@ TEST_F(LogTest, DamageInTheBatchWhereTheScanStartsEndsTheLogThere) {
   ASSERT_TRUE(log->close());
   const auto whole = disk_.copy(testing::SimDisk::MadeOf::kBlocks);
   LogOptions flushed = options();
+  flushed.has_other_replicas = true;
+  flushed.has_producer_state = false;
   flushed.recovery_point = Offset{4};  // Every batch has an index entry, so the scan starts at offset 3.
   const auto end_with = [&](std::vector<std::size_t> damaged, std::int64_t byte, std::uint8_t flip) {
     log.reset();
@@ -273,11 +275,14 @@ TEST_F(LogTest, DamageInTheBatchWhereTheScanStartsEndsTheLogThere) {
   };
   const auto epoch_byte = static_cast<std::int64_t>(kafka::kBatchLeaderEpochAt) + 3;
   EXPECT_EQ(end_with({}, 0, 0), Offset{6});
-  EXPECT_EQ(end_with({3}, 200, 0x40), Offset{3});
-  EXPECT_EQ(end_with({2, 3}, 200, 0x40), Offset{2});
-  EXPECT_EQ(end_with({0, 1, 2, 3}, 200, 0x40), Offset{0});
-  EXPECT_EQ(end_with({3}, epoch_byte, 0x40), Offset{3});
-  EXPECT_EQ(end_with({4}, epoch_byte, 0x01), Offset{4}) << "a lower epoch in the next batch";
+  const auto length_byte = static_cast<std::int64_t>(kafka::kBatchLengthAt) + 3;
+  EXPECT_EQ(end_with({3}, length_byte, 0x07), Offset{3});
+  EXPECT_EQ(end_with({2, 3}, length_byte, 0x07), Offset{2});
+  EXPECT_EQ(end_with({0, 1, 2, 3}, length_byte, 0x07), Offset{0});
+  EXPECT_EQ(end_with({3}, 200, 0x40), Offset{6}) << "the scrubber repairs flushed records";
+  EXPECT_EQ(end_with({4}, 200, 0x40), Offset{4}) << "records that were not flushed are fetched again";
+  EXPECT_EQ(end_with({3}, epoch_byte, 0x40), Offset{6});
+  EXPECT_EQ(end_with({4}, epoch_byte, 0x01), Offset{6}) << "both neighbors have the same epoch";
 }
 
 TEST_F(LogTest, ZerosOfAPreallocatedFileAreItsEnd) {

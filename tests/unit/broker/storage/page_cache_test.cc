@@ -18,11 +18,14 @@ TEST(PageCache, AReactorGetsNoFileRangeWithAPageMissingInItsMiddle) {
   ASSERT_TRUE(file->write_at(0, part));
   ASSERT_TRUE(file->write_at(2 * kPartBytes, part));
   const OffsetIndex offsets;
-  const ReadSource source{file, offsets, Offset(0), Offset(1), 3 * kPartBytes, std::nullopt};
+  std::atomic<std::int64_t> trusted_from = 0;
+  const ReadSource source{
+      file, offsets, {.size_bytes = 3 * kPartBytes, .end = Offset(1)}, trusted_from, std::nullopt};
 
   const auto cold = read_segment(source, {}, Offset(1), MayWait::kNo);
   ASSERT_FALSE(cold);
   EXPECT_EQ(cold.error().code(), base::Errc::kUnavailable);
+  EXPECT_EQ(trusted_from.exchange(0), 3 * kPartBytes) << "what comes from the disk must be verified";
   ASSERT_TRUE(file->write_at(kPartBytes, part));
   const auto cached = read_segment(source, {}, Offset(1), MayWait::kNo);
   ASSERT_TRUE(cached && *cached);

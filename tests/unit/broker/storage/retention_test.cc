@@ -151,7 +151,7 @@ TEST_F(RetentionTest, TheCallerNeverWaitsForTheDisk) {
   }
   EXPECT_EQ(log_->segment_count(), 1U);
   EXPECT_EQ(log_->log_start_offset(), Offset{1200});
-  EXPECT_LT(files(), 6U) << "their files are gone";
+  EXPECT_LT(files(), 7U) << "their files are gone";
 }
 
 TEST_F(RetentionTest, ADamagedBatchInAnOldSegmentDoesNotKeepOthersFromGoing) {

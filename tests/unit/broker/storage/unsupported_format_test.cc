@@ -107,7 +107,8 @@ TEST_F(UnsupportedFormat, ATornOrCorruptTailIsTruncated) {
   }
   for (const int fill : {0x00, 0x01, 0x03, 0xff})
     expect_tail_truncated(base::Bytes(4096, static_cast<std::uint8_t>(fill)));
-  for (const int magic : {0, 1, 3, 0x82}) {
+  // A magic byte that is one bit away from 2 is corrected instead.
+  for (const int magic : {1, 4, 0x81}) {
     const base::Bytes flipped = batch_with_magic(static_cast<std::uint8_t>(magic), 1);
     expect_tail_truncated(flipped);
     expect_tail_truncated(join(flipped, batch({.base_offset = 2})));

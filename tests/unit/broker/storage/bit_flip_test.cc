@@ -135,7 +135,10 @@ class BitFlipSweep : public ::testing::TestWithParam<Setting> {
     EXPECT_EQ(view.log_start, expected_.start);
     EXPECT_EQ(view.log_end, healthy_.log->log_end_offset());
     EXPECT_EQ(view.last_stable, expected_.last_stable);
-    EXPECT_EQ(view.aborted_transactions(view.log_start, view.log_end).value(), expected_.aborted);
+    std::vector<AbortedTransaction> aborted = expected_.aborted;
+    // A replica that was fetched again from the log start lacks the first batch of the first transaction.
+    if (view.segment(0)->base() == view.log_start) aborted.front().first_offset = Offset{4};
+    EXPECT_EQ(view.aborted_transactions(view.log_start, view.log_end).value(), aborted);
     for (int i = 0; i < kBatches; ++i) {
       const auto found = view.offset_for_timestamp(1'000 + (10 * std::int64_t{i}));
       if (found) EXPECT_EQ(found->value().offset.value(), expected_.offsets_by_time.at(i));

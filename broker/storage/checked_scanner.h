@@ -74,6 +74,10 @@ class CheckedScanner {
 
   // Starts at a batch whose base offset the caller has confirmed. Call it before next().
   void start_at(std::int64_t position, Offset base_offset);
+  // Compares the first batch with the epoch in which the previous segment ends.
+  void follow(const LeaderEpochCache& epochs) {
+    previous_epoch_ = epochs.epoch_at(facts_.base - 1).value_or(kafka::kNoLeaderEpoch);
+  }
   // Starts shortly before the batch that holds `target`, even if the index is corrupt. Call it before next().
   base::Result<> seek(const OffsetIndex& offsets, Offset target);
 

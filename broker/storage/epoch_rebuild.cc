@@ -29,10 +29,11 @@ base::Result<std::optional<CheckedBatch>> batch_near(const SegmentList& segments
   return found;
 }
 
-base::Result<> add_epochs_of(const Segment& segment, EpochHistory& epochs) {
+base::Result<> add_epochs_of(const Segment& segment, bool is_first, EpochHistory& epochs) {
   TRY_ASSIGN(const auto file, segment.log_files()->disk.open(segment.path(), base::OpenMode::kRead));
   CheckedScanner scanner(*file, {.base = segment.base(), .size_bytes = segment.size_bytes()},
                          BatchScanner::kScanBytes);
+  if (!is_first) scanner.follow(epochs.all());
   while (true) {
     TRY_ASSIGN(const auto batch, scanner.next());
     if (!batch) return {};
@@ -63,7 +64,7 @@ base::Result<bool> agrees_with_batches(const LeaderEpochCache& epochs, const Seg
 base::Result<> rebuild_epochs(EpochHistory& epochs, const SegmentList& segments) {
   if (!segments.empty()) epochs.truncate_from_end(segments[0]->base());
   for (const SegmentPtr& segment : segments.all()) {
-    const auto added = add_epochs_of(*segment, epochs);
+    const auto added = add_epochs_of(*segment, segment == segments[0], epochs);
     const bool is_skipped =
         !added && added.error().code() == base::Errc::kUnsupported && segment != segments.all().back();
     if (!is_skipped) TRY(added);

@@ -262,6 +262,7 @@ base::Result<std::optional<std::string>> LogState::scan_active(const SegmentFact
   const std::int64_t from = active.scan_from();
   CheckedScanner scanner(file, facts,
                          options.is_clean ? BatchScanner::kLookupBytes : BatchScanner::kScanBytes);
+  if (!sealed.empty()) scanner.follow(epochs.all());
   if (from > 0) {
     // The index entry confirms the offset of its batch.
     scanner.start_at(from, facts.base);

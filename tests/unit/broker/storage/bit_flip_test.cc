@@ -282,6 +282,18 @@ TEST_F(BitFlipTest, ARaisedEpochInTheLastBatchCostsNoLaterRecord) {
   }
 }
 
+TEST_F(BitFlipTest, ALoweredEpochAtTheStartOfASegmentLeavesTheHistoryIntact) {
+  open();
+  write(2, 1);
+  write(2, 3);
+  ASSERT_TRUE(log_->roll(0));
+  write(2, 3);
+  const auto epochs = log_->epochs().entries();
+  disk_.corrupt(log_->view().active->path(), kafka::kBatchLeaderEpochAt + 3, 0x02);
+  open();
+  EXPECT_EQ(log_->epochs().entries(), epochs);
+}
+
 TEST_F(BitFlipTest, OldCorruptionOfAnyKindMakesNoRecoveryTruncateTheOnlyReplica) {
   // These hit a value with one bit and with several, and the length with several.
   for (const auto& [at, mask] : {std::pair{100, 0x01}, std::pair{100, 0x77}, std::pair{8, 0x70}}) {

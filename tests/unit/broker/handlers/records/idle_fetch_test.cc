@@ -143,7 +143,8 @@ class IdleFetchTest : public DataPathTest, public ::testing::WithParamInterface<
   }
   void commit(int index, std::int64_t offset) {
     on_partitions({index}, [this, offset](replication::Partition& partition) {
-      partition.on_follower_fetch(replication::testing::fetch_of(kFollower, offset), owner_.now());
+      partition.as_leader()->on_follower_fetch(replication::testing::fetch_of(kFollower, offset),
+                                               owner_.now());
     });
   }
 
@@ -164,7 +165,7 @@ class IdleFetchTest : public DataPathTest, public ::testing::WithParamInterface<
   }
   replication::Partition& replica(int index) { return *manager_->set(0).find(key_of(index)); }
   bool shrinks(int index) {
-    replica(index).check_isr(owner_.now());
+    replica(index).as_leader()->check_isr(owner_.now());
     return replica(index).as_leader()->isr().is_change_under_way();
   }
   // Watches partition 0 for a consumer in the rack "b", and returns whether `change` is reported.
@@ -262,7 +263,7 @@ TEST_P(IdleFetchTest, AFollowerStaysCaughtUpWithoutReadsUntilThePartitionGrows) 
   EXPECT_TRUE(fetch().empty());
   EXPECT_EQ(take_reads(), 0);
   EXPECT_TRUE(replica(9).as_leader()->isr().last_fetch_time() >= before);
-  EXPECT_EQ(replica(9).slowest_follower_offset(owner_.now()), Offset(0));
+  EXPECT_EQ(replica(9).as_leader()->slowest_follower_offset(owner_.now()), Offset(0));
   append({9});
   EXPECT_FALSE(shrinks(9));
   scheduler_.run_for(base::seconds(40));
@@ -612,7 +613,7 @@ TEST_P(IdleFetchTest, NoCommitIsHiddenByAMessageInFlight) {
     partitions.push_back(
         {.key = key_of(index), .request = {.offset = Offset(0)}, .log_start_offset = Offset(0)});
   EXPECT_EQ(run(watch_and_count_changes(idle, partitions)), 1U) << "it changed before its watch arrived";
-  replica(1).on_follower_fetch(replication::testing::fetch_of(kFollower, 2), owner_.now());
+  replica(1).as_leader()->on_follower_fetch(replication::testing::fetch_of(kFollower, 2), owner_.now());
   EXPECT_EQ(idle.changes().take().size(), 1U) << "no reactor has run since the commit";
   idle.close();
 }

@@ -158,7 +158,7 @@ class StandbyLogTest : public PartitionCoordinatorLogTest {
     }
     reactor_.post([this, batch, high_watermark] {
       EXPECT_TRUE(set().find(key_of(0))->run_as_follower(
-          &Follower::append_from_leader,
+          &replication::Follower::append_from_leader,
           {.records = batch, .high_watermark = Offset(high_watermark), .log_start_offset = Offset(0)},
           kWallMs));
     });
@@ -167,8 +167,8 @@ class StandbyLogTest : public PartitionCoordinatorLogTest {
   void truncate(std::int64_t end) {
     reactor_.post([this, end] {
       replication::Partition& partition = *set().find(key_of(0));
-      EXPECT_TRUE(
-          partition.run_as_follower(&Follower::truncate_to_agreement, {kafka::LeaderEpoch(1), Offset(end)}));
+      EXPECT_TRUE(partition.run_as_follower(&replication::Follower::truncate_to_agreement,
+                                            {kafka::LeaderEpoch(1), Offset(end)}));
     });
     scheduler_.run_for(base::milliseconds(1));
   }

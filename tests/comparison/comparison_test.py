@@ -14,7 +14,8 @@ from testbed import prepare
 
 # This schedule has three nodes and every kind of step but a restart. Its pause is short enough to stay under 2 s on a busy machine.
 CI_SEED = 13
-CI_CASES = ("vanished-voter", "reassignment-with-broker-down", "paused-leader", "removed-follower", "repeated-handovers", "stops-one-by-one")
+CI_CASES = ("vanished-voter", "reassignment-with-broker-down", "paused-leader", "removed-follower", "repeated-handovers",
+            "stops-one-by-one")
 
 extended = unittest.skipUnless(os.environ.get("PENSTOCK_TEST_ALL") == "1", "runs with PENSTOCK_TEST_ALL=1")
 

@@ -2,6 +2,7 @@
 // record that was acknowledged with acks=all may be lost while one replica still holds it, and no broker may
 // be demoted for a network outage that has ended.
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <set>
 #include <utility>
@@ -153,7 +154,11 @@ class OutageScenario {
 
   static aio::Task<> expect_rejected_produce(Cluster* cluster, int broker, bool* is_done) {
     kafka::RecordBatchBuilder builder({});
-    builder.append(cluster->client->reactor().wall_ms(), std::nullopt, std::nullopt);
+    // The record is stored after all if the partition is marked, and the cut ends before the session does.
+    std::array<std::uint8_t, kValueBytes> value{};
+    base::store_be(value.data(), History::kUnordered);
+    cluster->history.sent(0, History::kUnordered);
+    builder.append(cluster->client->reactor().wall_ms(), std::nullopt, base::ByteSpan(value));
     kafka::ProduceRequest request;
     request.acks = 1;
     auto& topic = request.topic_data.emplace_back();

@@ -93,9 +93,13 @@ class BadPeers(unittest.TestCase):
             node.process.send_signal(signal.SIGSTOP)
             # On a busy machine, the other threads keep fetching until the main thread has received the signal.
             os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)
+        segment = next(self.cluster.nodes[1].data.glob(f"{TOPIC}-0/*.log"))
+        size = segment.stat().st_size
         try:
-            answer = self.ask(produce(batch(), topic=TOPIC, acks=1))
-            self.assertEqual(struct.unpack(">h", answer[4 + 4 + 2 + len(TOPIC) + 8:][:2])[0], NONE)
+            # With acks=1, the response would wait for these nodes, because they are also a majority of the voters.
+            with Connection(self.cluster.nodes[1].port) as producer:
+                producer.send(produce(batch(), topic=TOPIC, acks=0))
+                wait_until(lambda: segment.stat().st_size > size, 30, "the leader has appended the record")
             for replica in (2, 3, 7, 2**31 - 1, 2, 3):
                 self.ask(session_fetch(offset=before + 1, replica=replica))
             self.assertEqual(high_watermark(self.ask(session_fetch())), (NONE, before), "not by their word")

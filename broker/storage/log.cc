@@ -97,7 +97,7 @@ bool Log::fit_producer_budget(std::int64_t now_ms) {
   return state_->jobs.size() > queued;
 }
 bool Log::has_producer(kafka::ProducerId producer_id) const {
-  return state_->producers.find(producer_id) != nullptr || state_->eviction.may_have(producer_id);
+  return state_->producers.find(producer_id) != nullptr;
 }
 std::size_t Log::producer_count() const { return state_->producers.size(); }
 bool Log::has_open_transaction(kafka::ProducerId producer_id) const {

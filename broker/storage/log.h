@@ -271,7 +271,7 @@ class Log {
   // Evicts producers if the broker has too many, and maintains their files. Call it periodically, because a
   // log without appends does neither by itself. Returns whether it has queued a job.
   bool fit_producer_budget(std::int64_t now_ms);
-  // This can also be true of an unknown producer that may have been evicted. Its order is kept all the same.
+  // Returns false for an evicted producer, because only reading its file proves that the log knows it.
   bool has_producer(kafka::ProducerId producer_id) const;
   std::size_t producer_count() const;
   // Whether an open transaction of this producer has begun here.

@@ -302,8 +302,14 @@ void ProducerEviction::start_repair(std::vector<ProducerFile> corrupt, std::int6
   start(merge_,
         [view = log_.view(), corrupt = std::move(corrupt), now_ms,
          expiration_ms = log_.options.producer_id_expiration_ms](Outcome& outcome) -> base::Result<> {
-          TRY(write_all_producers(view, expiration_ms, now_ms, outcome.added));
-          TRY(remove_producer_files(*view.active->log_files(), view.generation, corrupt));
+          LogFiles& log = *view.active->log_files();
+          if (auto written = write_all_producers(view, expiration_ms, now_ms, outcome.added); !written) {
+            // The next attempt writes all producers again, so these files would only fill the disk.
+            for (; !outcome.added.empty(); outcome.added.pop_back())
+              TRY(remove_producer_files(log, view.generation, {&outcome.added.back(), 1}));
+            return written;
+          }
+          TRY(remove_producer_files(log, view.generation, corrupt));
           outcome.removed = corrupt;
           return {};
         });

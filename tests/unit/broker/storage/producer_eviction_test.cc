@@ -240,6 +240,29 @@ TEST_F(ProducerEvictionTest, ACorruptOrMissingFileIsRebuiltFromTheLog) {
   }
 }
 
+TEST_F(ProducerEvictionTest, ARepairThatFailsLeavesNoFiles) {
+  flood();
+  budget_->set_limit(100'000);
+  for (int i = 0; i < 20'000; ++i) send_once({.producer_id = ++last_id_});
+  const std::string segment = log_->view().active->path();
+  const auto last_batch_at = log_->view().active->size_bytes();
+  send_once({.producer_id = ++last_id_});
+  disk_.corrupt(segment, last_batch_at + static_cast<std::int64_t>(kafka::kBatchMagicAt), 0x70);
+  for (const std::string& path : files()) disk_.corrupt(path, 20, 0x01);
+  const std::vector<std::string> before = files();
+  for (int attempt = 0; attempt < 3; ++attempt, now_ms_ += 120'000) {
+    EXPECT_EQ(send({.producer_id = 1001}).error, ErrorCode::kNotEnoughReplicas);
+    EXPECT_EQ(files(), before);
+  }
+}
+
+TEST_F(ProducerEvictionTest, AnIdAmongTheEvictedOnesDoesNotCountAsKnown) {
+  flood();
+  EXPECT_FALSE(log_->has_producer(kafka::ProducerId(1002)));
+  EXPECT_EQ(duplicate_at({.producer_id = 1002}), 1);
+  EXPECT_TRUE(log_->has_producer(kafka::ProducerId(1002)));
+}
+
 TEST_F(ProducerEvictionTest, NewProducersAreRefusedWhileTheDiskCannotKeepUp) {
   for (std::int64_t id = 0; id < 2 * kLimit; ++id) send_once({.producer_id = id});
   {

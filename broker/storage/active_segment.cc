@@ -47,10 +47,14 @@ base::Result<std::int64_t> bytes_below(const Segment& segment, base::File& file,
                                        Offset offset) {
   CheckedScanner scanner(file, {.base = segment.base(), .size_bytes = segment.size_bytes()},
                          BatchScanner::kLookupBytes);
-  TRY(scanner.seek(offsets, offset));
+  TRY(scanner.seek(offsets, std::max(segment.base(), offset - 1)));
+  Offset reached = segment.base();
   while (true) {
     TRY_ASSIGN(const auto batch, scanner.next());
     if (!batch) return segment.size_bytes();
+    // Whatever follows the batch that ends at `offset` is cut, so its state does not matter.
+    if (reached == offset) return batch->position;
+    reached = batch->next_offset;
     if (batch->is_guess || batch->state == CheckedBatch::State::kUnreadable)
       return base::fail(corruption_error(file, *batch));
     if (batch->next_offset > offset) return batch->position;

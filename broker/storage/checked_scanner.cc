@@ -232,6 +232,20 @@ base::Result<bool> CheckedScanner::correct_framing(CheckedBatch& batch) {
   return false;
 }
 
+base::Result<bool> CheckedScanner::has_empty_sector(const CheckedBatch& batch) {
+  constexpr std::int64_t kSectorBytes = 512;
+  // An intact batch can end with a few zeros, such as the number of its last record's headers.
+  constexpr std::int64_t kEmptyTailBytesMin = 8;
+  const std::int64_t end = batch.position + batch.size_bytes;
+  for (std::int64_t at = (batch.position / kSectorBytes + 1) * kSectorBytes; end - at >= kEmptyTailBytesMin;
+       at += kSectorBytes) {
+    TRY_ASSIGN(const base::ByteSpan sector,
+               window_.bytes_at(at, static_cast<std::size_t>(std::min(kSectorBytes, end - at))));
+    if (std::ranges::all_of(sector, [](std::uint8_t byte) { return byte == 0; })) return true;
+  }
+  return false;
+}
+
 // A header and a transaction marker are so short that other damage does not pass for a flipped bit in them.
 base::Result<> CheckedScanner::explain_mismatch(CheckedBatch& batch, std::uint32_t computed) {
   const RecordBatchView view = batch.view();
@@ -247,6 +261,7 @@ base::Result<> CheckedScanner::explain_mismatch(CheckedBatch& batch, std::uint32
     } else {
       TRY_ASSIGN(const base::ByteSpan byte, window_.bytes_at(batch.position + at, 1));
       batch.flipped_byte = {batch.position + at, static_cast<std::uint8_t>(byte[0] ^ mask)};
+      TRY_ASSIGN(batch.has_empty_sector, has_empty_sector(batch));
       if (!view.is_control() && !facts_.corrects_records) state = BatchState::kCorruptRecords;
     }
   } else {

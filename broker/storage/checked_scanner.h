@@ -52,8 +52,11 @@ struct CheckedBatch {
   // The offset behind the batch. It is kNoOffset for unreadable bytes that no batch follows.
   Offset next_offset = kafka::kNoOffset;
   BatchHeader header{};
-  // This is set if one flipped bit in the records explains the CRC mismatch. A torn write does not do that.
+  // This is set if one flipped bit in the records explains the CRC mismatch.
   std::optional<RecordByte> flipped_byte{};
+  // This is set with `flipped_byte` if a sector of the batch has only zeros, as after a torn write. Such
+  // damage passes for one flipped bit now and then.
+  bool has_empty_sector = false;
   // The correction puts the batch in order, but nothing proves that it restores the original value.
   bool is_guess = false;
   std::string reason{};
@@ -93,6 +96,7 @@ class CheckedScanner {
   base::Result<std::uint32_t> crc_of(std::int64_t position, std::int64_t size_bytes);
   base::Result<> check_content(CheckedBatch& batch);
   base::Result<bool> correct_framing(CheckedBatch& batch);
+  base::Result<bool> has_empty_sector(const CheckedBatch& batch);
   base::Result<> explain_mismatch(CheckedBatch& batch, std::uint32_t computed);
   base::Result<> check_offset(CheckedBatch& batch, const std::optional<BatchHeader>& following);
   void check_last_offset(CheckedBatch& batch) const;

@@ -24,12 +24,14 @@ bool strip_suffix(std::string_view& name, std::string_view suffix) {
 
 enum class Remedy : std::uint8_t { kNone, kCorrect, kKeepForRepair, kTruncate };
 
-// A crash can only tear what was not flushed, and a torn write does not look like one flipped bit. Any other
-// corruption costs at most its own batch. A replica truncates only where it can fetch the records again.
+// A crash can only tear what was not flushed, and a torn write leaves empty sectors or many wrong bits. Any
+// other corruption costs at most its own batch. A replica truncates only where it can fetch the records
+// again.
 Remedy remedy_for(const CheckedBatch& batch, const LogOptions& options) {
   const bool is_flushed = batch.next_offset != kafka::kNoOffset &&
                           (options.is_clean || batch.next_offset <= options.recovery_point);
   const bool is_only_copy = !options.has_other_replicas;
+  if (!is_flushed && batch.has_empty_sector) return Remedy::kTruncate;
   switch (batch.state) {
     case CheckedBatch::State::kIntact:
       return Remedy::kNone;

@@ -25,7 +25,8 @@ base::Result<bool> SegmentCorrection::advance(std::int64_t bytes) {
     TRY_ASSIGN(const auto batch, scanner_->next());
     if (!batch) return true;
     bytes_read_ += batch->size_bytes;
-    if (batch->state == CheckedBatch::State::kCorrectable) TRY(write(*batch));
+    // A guess could rewrite the intact neighbor of the corrupt batch.
+    if (batch->state == CheckedBatch::State::kCorrectable && !batch->is_guess) TRY(write(*batch));
     if (batch->next_offset > to_) return true;
   }
   return false;

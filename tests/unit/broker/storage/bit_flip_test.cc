@@ -282,6 +282,40 @@ TEST_F(BitFlipTest, ARaisedEpochInTheLastBatchCostsNoLaterRecord) {
   }
 }
 
+TEST_F(BitFlipTest, ATornWriteThatPassesForOneFlippedBitIsTruncated) {
+  open();
+  write(1, 0);
+  std::string value(4000, '\0');
+  value[2000] = 1;
+  append(*log_, batch({.value = value}), {.epoch = LeaderEpoch(0)});
+  const base::Bytes content = *base::read_file(disk_, kSegment);
+  const auto one = std::ranges::find(content.begin() + 1000, content.end(), 1);
+  disk_.corrupt(kSegment, one - content.begin(), 0x01);
+  open();
+  EXPECT_EQ(log_->log_end_offset().value(), 1);
+}
+
+TEST_F(BitFlipTest, ATruncationRemovesALastBatchWithSeveralWrongBits) {
+  open();
+  write(3, 0);
+  flip(2, 100, 0x77);
+  ASSERT_TRUE(log_->begin_truncation(Offset{2}, DeletionReason::kDivergence));
+  ASSERT_TRUE(log_->finish_truncation());
+  EXPECT_EQ(base_offsets(read_all(*log_, Offset{0})), (std::vector<std::int64_t>{0, 1}));
+}
+
+TEST_F(BitFlipTest, TheScrubberWritesNoGuess) {
+  options_.config.is_compacted = true;
+  open();
+  for (const std::int64_t offset : {7, 12, 13, 20})
+    ASSERT_TRUE(log_->append_as_follower(batch({.base_offset = offset}), 0));
+  ASSERT_TRUE(log_->roll(0));
+  ASSERT_TRUE(log_->run_jobs());
+  flip(2, kafka::kBatchBaseOffsetAt + 7, 0x01);
+  ASSERT_TRUE(SegmentCorrection(log_->view(), 0, Offset{0}, Offset{21}).advance(INT32_MAX));
+  EXPECT_EQ(base_offsets(*base::read_file(disk_, kSegment)).at(1), 12) << "This batch was intact.";
+}
+
 TEST_F(BitFlipTest, ALoweredEpochAtTheStartOfASegmentLeavesTheHistoryIntact) {
   open();
   write(2, 1);

@@ -54,7 +54,7 @@ def run_penstock(schedules: list[Schedule], is_timed: bool) -> list[str]:
         print_table(str(schedule), {"Penstock": outcome, "Kafka": kafka})
         problems += verdict.new_errors(outcome, kafka)
         if is_timed:
-            problems += verdict.longer_waits(outcome, kafka)
+            problems += verdict.longer_waits(outcome, kafka, has_outage=schedule.outage_seconds > 0)
             if schedule.operations:
                 with_operations.append((outcome, kafka))
             else:

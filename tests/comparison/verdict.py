@@ -35,13 +35,13 @@ def new_errors(penstock: Outcome, kafka: Outcome) -> Iterator[str]:
             yield f"{name} had {tally.errors} errors, such as {tally.first_error}, and none with Kafka"
 
 
-def longer_waits(penstock: Outcome, kafka: Outcome) -> Iterator[str]:
+def longer_waits(penstock: Outcome, kafka: Outcome, has_outage: bool = False) -> Iterator[str]:
     """Compares each acks level as a whole, because chance decides which of the producers meets a delay."""
     def longest(side: Outcome, *levels: str) -> float:
         return max((tally.longest_wait_seconds for tally in side.producers.values() if tally.acks in levels), default=0.0)
 
-    # Keeping the records that Kafka lost takes as long as replicating them.
-    lossless = "all" if any(tally.lost for tally in kafka.producers.values() if tally.acks == "1") else "1"
+    # Keeping the records that Kafka lost takes as long as replicating them. A leader that is cut off does so in any case.
+    lossless = "all" if has_outage or any(tally.lost for tally in kafka.producers.values() if tally.acks == "1") else "1"
     for acks in ("1", "all"):
         ours, theirs = longest(penstock, acks), longest(kafka, acks, *([lossless] if acks == "1" else []))
         if ours > MARGIN_FACTOR * theirs + MARGIN_SECONDS:

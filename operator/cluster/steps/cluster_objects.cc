@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <optional>
 
 #include <nlohmann/json.hpp>
 
@@ -6,6 +7,7 @@
 #include "operator/cluster/former_listeners.h"
 #include "operator/cluster/staged_rollout.h"
 #include "operator/controller/logger.h"
+#include "operator/resources/desired/first_start.h"
 #include "operator/resources/schema/pod_template.h"
 
 namespace penstock::reconcile {
@@ -25,6 +27,42 @@ std::string foreign_volume(const ClusterContext& context, const resources::PoolP
            "longer needed.";
   }
   return {};
+}
+
+// Pods that are created together compete for nodes, so other brokers could take every node of a zone that no
+// voter is in yet. Returns a new voter that must be scheduled before the pool gets its first other broker.
+std::optional<resources::Node> find_voter_to_schedule_first(const ClusterContext& context,
+                                                            const resources::PoolPlan& plan) {
+  if (!context.plan.awaits_racks || plan.controllers < 2 || plan.replicas <= plan.controllers ||
+      context.live_plan(plan.pool).replicas > plan.controllers)
+    return std::nullopt;
+  const auto& meta = context.cluster.meta;
+  const Store& store = context.deps.store;
+  for (const resources::Node& other : nodes_between(meta, 0, plan, plan.controllers, plan.replicas)) {
+    if (store.pods.find(meta.ns, other.pod).is_object()) return std::nullopt;
+  }
+  for (const resources::Node& voter : nodes_between(meta, 0, plan, 0, plan.controllers)) {
+    const Json& claim = store.claims.find(meta.ns, voter.claim);
+    if (kube::annotation_of(claim, resources::kFormattedAnnotation).empty() &&
+        kube::text_at(store.pods.find(meta.ns, voter.pod), "/spec/nodeName").empty())
+      return voter;
+  }
+  return std::nullopt;
+}
+
+// Only the StatefulSet is held back. The other steps keep planning for all brokers, so that defaults such as
+// the replication factor do not change on the way.
+resources::Plan plan_to_apply(const ClusterContext& context, StepOutcome& outcome) {
+  resources::Plan applied = context.plan;
+  for (resources::PoolPlan& plan : applied.pools) {
+    const auto voter = find_voter_to_schedule_first(context, plan);
+    if (!voter) continue;
+    plan.replicas = plan.controllers;
+    outcome.findings.push_back(progressing("Waiting for pod " + voter->pod +
+                                           " to be scheduled. The voters get their nodes before the other "
+                                           "brokers"));
+  }
+  return applied;
 }
 
 // A policy may require the inherited metadata when a PVC is created. The template is immutable, so an
@@ -78,17 +116,18 @@ StepResult reconcile_stateful_sets(ClusterContext& context) {
     plan.volume_size = live.volume_size;
     plan.storage_class_name = live.storage_class_name;
   }
+  const resources::Plan applied_plan = plan_to_apply(context, outcome);
   for (const resources::Pool& pool : context.cluster.pools) {
     const bool is_asked = context.plan.at(pool.name).replicas > 0;
     if (!is_asked && !context.live_set(pool.name).is_object()) continue;
-    Json set = resources::build_stateful_set(context.cluster, pool, context.plan, context.identity,
+    Json set = resources::build_stateful_set(context.cluster, pool, applied_plan, context.identity,
                                              context.config_map_name, context.deps.options);
     complete_claim_template(context, context.live_set(pool.name), set);
     context.pod_revisions[{pool.name, context.config_map_name}] =
         set["spec"]["template"]["metadata"]["annotations"][resources::kPodRevisionAnnotation];
     co_await stage_rollout(context, pool.name, set, outcome);
     const std::int32_t before = context.live_plan(pool.name).replicas;
-    const std::int32_t after = context.plan.at(pool.name).replicas;
+    const std::int32_t after = applied_plan.at(pool.name).replicas;
     if (before > 0 && before != after) {
       log.info("Scaling StatefulSet {}/{} from {} to {} replicas", context.cluster.meta.ns,
                kube::name_of(set), before, after);

@@ -64,6 +64,31 @@ TEST(Zones, ANewBrokerIsToldItsRackBeforeItRegisters) {
   EXPECT_EQ(world.brokers.racks[6], "a");
 }
 
+TEST(Zones, NewVotersAreScheduledBeforeTheOtherBrokers) {
+  World world;
+  const auto replicas = [&world] {
+    return world.kube.find(kube::kStatefulSetKind, "kafka", "demo")["spec"]["replicas"];
+  };
+  world.kube.put(
+      kube::kNodeKind,
+      {{"metadata", {{"name", "n"}, {"namespace", ""}, {"labels", {{resources::kZoneLabel, "a"}}}}}});
+  world.pod_nodes = {{"demo-0", "n"}, {"demo-1", "n"}};
+  world.pods_not_ready = {"demo-2"};
+  world.add_cluster(R"({"replicas":6,"storage":{"size":"1Gi"}})");
+  world.settle();
+  EXPECT_EQ(replicas(), 3);
+  EXPECT_TRUE(world.cluster()["status"].dump().contains("demo-2")) << world.cluster()["status"];
+  world.pod_nodes["demo-2"] = "n";
+  world.settle();
+  EXPECT_EQ(replicas(), 6);
+
+  // Brokers that exist are never stopped for a voter.
+  world.pod_nodes.erase("demo-2");
+  world.kube.erase(kube::kPodKind, "kafka", "demo-2");
+  world.settle();
+  EXPECT_EQ(replicas(), 6);
+}
+
 TEST(Zones, NoBrokerWaitsOrRestartsWithoutThem) {
   ZonedWorld world;
   const Json pod = world.kube.find(kube::kPodKind, "kafka", "demo-0");

@@ -2,7 +2,7 @@
 # bootstrap from localhost:9092 and reach the brokers on ports 9092, 9093 and 9094.
 #
 #   docker compose up -d        Start the cluster. Builds the image if it is missing; add --build to rebuild it.
-#   docker compose down -v      Stop the cluster and delete its data. Always delete all three volumes together.
+#   docker compose down -v      Stop the cluster and delete its data.
 #
 # You can also use podman-compose.
 x-broker: &broker
@@ -27,6 +27,7 @@ x-broker: &broker
       --port-by-ordinal HOST
       --override controller.quorum.bootstrap.servers=kafka-0:9093,kafka-1:9093,kafka-2:9093
       --override default.replication.factor=3
+      --override min.insync.replicas=2
       --override group.initial.rebalance.delay.ms=0
       --format-if-empty --cluster-id VEARDefRTruI1f3ph5X0qg
       --initial-controllers 0@kafka-0:9093:Dg9TiDiZQZuY_vXSy0QxtQ,1@kafka-1:9093:B_OiZQ0qSTGm16MmWX35nA,2@kafka-2:9093:dqCflIZsTl-ninuhFkG0UQ

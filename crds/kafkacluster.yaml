@@ -1075,7 +1075,7 @@ spec:
                 maxLength: 20
                 pattern: ^([0-9]{1,6}[hms]){1,3}$
                 default: 24h
-                description: How long a topic is kept after its KafkaTopic is deleted with deletionPolicy Delete, such as 24h or 30m. To cancel the deletion, apply the KafkaTopic again within this window. With 0s, the topic is deleted immediately. If a broker's volume is 80% full, topics that are pending deletion can be deleted early.
+                description: How long a topic is kept after its KafkaTopic is deleted with deletionPolicy Delete, such as 24h or 30m. To cancel the deletion, apply the KafkaTopic again within this window. With 0s, the topic is deleted immediately. If a broker is about to refuse writes for lack of disk space, topics that are pending deletion can be deleted early.
               rack:
                 type: object
                 description: Chooses the node label that becomes each broker's rack. If omitted, the rack is the node's zone, if it has one. Replicas are spread across racks, and consumers can fetch from a replica in their own rack. Changing it restarts no broker.

@@ -124,7 +124,7 @@ spec:
                     description: ScramSha512 uses a password. MutualTLS uses a client certificate signed by the clients CA, with the principal User:CN=NAME. External uses credentials that are issued elsewhere, such as OAuth tokens, and the operator creates no Secret.
                   passwordSecretRef:
                     type: object
-                    description: A Secret that contains the password. If omitted, the operator generates a password. Changing the password in the Secret rotates it.
+                    description: A Secret that contains the password, and has the label penstock.dev/password-source=true. If omitted, the operator generates a password. Changing the password in the Secret rotates it.
                     required: [name]
                     properties:
                       name:

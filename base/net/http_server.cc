@@ -87,8 +87,8 @@ namespace {
 template <typename Server>
 class Session final : public std::enable_shared_from_this<Session<Server>>, public Waiter {
  public:
-  Session(std::unique_ptr<Channel> channel, std::shared_ptr<Server> server)
-      : channel_(std::move(channel)), server_(std::move(server)) {
+  Session(std::unique_ptr<Channel> channel, ConnectionEnds ends, std::shared_ptr<Server> server)
+      : channel_(std::move(channel)), ends_(std::move(ends)), server_(std::move(server)) {
     ++server_->connections;
   }
   ~Session() {
@@ -172,6 +172,7 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
     request.origin = text_of(message[http::field::origin]);
     request.fetch_site = text_of(message["Sec-Fetch-Site"]);
     request.peer_host = self->channel_->peer_host();
+    request.connection = self->ends_;
     request.body = message.body();
     const bool keep_alive = message.keep_alive();
     HttpReply reply = co_await self->server_->route(std::move(request));
@@ -220,6 +221,7 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
   }
 
   const std::unique_ptr<Channel> channel_;
+  const ConnectionEnds ends_;
   const std::shared_ptr<Server> server_;
   std::string unread_;
   std::optional<http::request_parser<http::string_body>> parser_;
@@ -269,9 +271,10 @@ void HttpServer::Impl::take(tcp::socket socket) {
     });
     return;
   }
+  ConnectionEnds ends = ends_of_socket(socket.native_handle());
   std::unique_ptr<Channel> channel = std::make_unique<SocketChannel>(std::move(socket));
   if (wrap) channel = wrap(std::move(channel));
-  std::make_shared<Session<Impl>>(std::move(channel), shared_from_this())->read();
+  std::make_shared<Session<Impl>>(std::move(channel), std::move(ends), shared_from_this())->read();
   accept_next();
 }
 

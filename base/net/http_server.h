@@ -16,6 +16,7 @@
 #include "base/aio/task.h"
 #include "base/error.h"
 #include "base/net/channel.h"
+#include "base/net/local_peer.h"
 
 namespace penstock::net {
 
@@ -29,6 +30,7 @@ struct HttpRequest {
   std::string origin{};
   std::string fetch_site{};
   std::string peer_host{};  // This is the client's address, without the port.
+  ConnectionEnds connection{};
 };
 
 struct HttpReply {

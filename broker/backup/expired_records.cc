@@ -41,21 +41,12 @@ aio::Task<base::Result<>> check_expired_records(JobContext& job, RestoredTopic& 
     all += end - start;
   }
   if (expired == 0) co_return base::Result<>{};
-  if (expired < all) {
-    job.progress.record(
-        account::State::kMissing, "Records/" + topic.name,
-        fmt::format(
-            "Of the {} offsets of {}, {} are older than its retention.ms of {}, so retention may delete "
-            "them at once. To keep them, restore with --suspend-retention.",
-            all, topic.name, expired, *retention_ms));
-    co_return base::Result<>{};
-  }
   topic.configs[std::string(kafka::kRetentionHoldConfig)] = "true";
   job.progress.warn(fmt::format(
-      "Every record of {} is older than its retention.ms of {}, so its retention stays suspended. "
+      "Of the {} offsets of {}, {} are older than its retention.ms of {}, so its retention stays suspended. "
       "Resume it with `penstock backup release-retention --topic {}` and the options that select this "
       "cluster, which deletes those records.",
-      topic.name, *retention_ms, topic.name));
+      all, topic.name, expired, *retention_ms, topic.name));
   co_return base::Result<>{};
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/quantity_words.h"
 #include "broker/backup/config.h"
+#include "broker/backup/expired_records.h"
 #include "broker/backup/fill_topics.h"
 #include "broker/backup/group_offsets.h"
 #include "broker/backup/group_positions.h"
@@ -46,7 +47,7 @@ class ClusterRestore {
     CO_TRY_ASSIGN(const metadata::Records settings, decode_settings(contents.settings));
     for (const TopicEntry& source : contents.topics)
       topics_.push_back({&source, source.name, std::string(replication::kRestoreOwnerPrefix) + marker_});
-    warn_of_expired_topics();
+    if (request_.is_dry_run) warn_of_expired_topics();
     const bool is_resumed = cluster_config(*cluster_.image(), kRestoreRunning) == marker_;
     if (!is_resumed && !request_.is_for_new_cluster) CO_TRY(check_no_topics(*cluster_.image()));
     if (!is_resumed) CO_TRY(co_await validate_topics());
@@ -58,6 +59,7 @@ class ClusterRestore {
     CO_TRY(co_await restore_configs(cluster_, settings, job_.progress));
     for (RestoredTopic& topic : topics_) CO_TRY(co_await prepare_topic(topic));
     CO_TRY(co_await fill_topics(job_, topics_));
+    for (RestoredTopic& topic : topics_) CO_TRY(co_await check_expired_records(job_, topic));
     job_.progress.step = "Restoring offsets, users and ACLs";
     for (const GroupEntry& group : groups) {
       CO_TRY(check_still_running());
@@ -101,11 +103,9 @@ class ClusterRestore {
       if (!suspends_retention_ && has_expired(*topic.source, age_ms_)) expired.push_back(topic.name);
     }
     if (expired.empty()) return;
-    job_.progress.record(
-        account::State::kMissing, "Records",
-        fmt::format("The backup is older than the retention.ms of {} of its topics, such as {}, so retention "
-                    "deletes their "
-                    "records after the restore. Restore with --suspend-retention to keep them.",
+    job_.progress.warn(
+        fmt::format("The backup is older than the retention.ms of {} of its topics, such as {}, so their "
+                    "retention would stay suspended after the restore.",
                     expired.size(), expired.front()));
   }
 

@@ -185,6 +185,9 @@ class MetadataImage {
   // Returns the sum of config_bytes() over all groups.
   std::size_t group_config_bytes() const { return group_config_bytes_; }
 
+  // Counts the credentials of mirrors that were changed or deleted since the last snapshot was loaded.
+  std::int64_t replaced_credentials() const { return replaced_credentials_; }
+
   const security::AclTable& acls() const { return acls_; }
   const ScramUsers& scram_users() const { return scram_users_; }
   // Null when there is none.
@@ -208,6 +211,7 @@ class MetadataImage {
   base::CowMap<std::string, base::Uuid, TopicNameHash> topic_ids_;
   base::CowMap<Resource, std::shared_ptr<Configs>, ResourceHash> configs_;
   std::size_t group_config_bytes_ = 0;
+  std::int64_t replaced_credentials_ = 0;
   std::int64_t next_producer_id_ = 0;
   security::AclTable acls_;
   ScramUsers scram_users_;

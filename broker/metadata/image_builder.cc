@@ -9,6 +9,7 @@
 
 #include "base/work.h"
 #include "broker/metadata/registration_fields.h"
+#include "kafka/mirror_configs.h"
 
 namespace penstock::metadata {
 namespace {
@@ -266,6 +267,10 @@ base::Result<> ImageBuilder::apply(const kafka::ConfigRecord& record) {
   Configs& configs = base::make_unique_for_change(*slot);
   const bool is_group = resource.type == ResourceType::kGroup;
   if (is_group) image_.group_config_bytes_ -= config_bytes(resource, configs);
+  if (record.name.starts_with(kafka::kMirrorSourcePrefix)) {
+    const auto old = configs.find(record.name);
+    if (old != configs.end() && old->second != record.value) ++image_.replaced_credentials_;
+  }
   if (record.value) {
     configs[record.name] = *record.value;
   } else {

@@ -160,9 +160,59 @@ aio::Task<base::Result<>> GroupSync::read(Plan& plan, const MirrorOffsets& offse
   co_return base::Result<>{};
 }
 
-bool GroupSync::decide(Plan& plan, SourceGroups& source) {
+void GroupSync::find_safe_offsets(const SourceGroups& source, const MirrorOffsets& offsets) {
+  SafeOffsets::Topics awaited;
+  std::set<std::string> stopped;
+  for (const auto& [name, topic] : context_.local_topics()) {
+    const auto ends = offsets.topics.find(name);
+    if (ends == offsets.topics.end() || topic.stage != Stage::kFollow || !context_.spec.selects(name))
+      continue;
+    awaited.insert(*ends);
+    if (topic.stop) stopped.insert(name);
+  }
+  safe_.observe(source.groups, awaited);
+  // A planned cutover names all topics of its applications, and decides by itself about stopped ones.
+  ready_for_cutover_.clear();
+  for (const auto& rule : context_.spec.promote) {
+    if (rule.mode != kPlanned) continue;
+    std::set<std::string> topics;
+    bool is_caught_up = true;
+    for (const auto& [name, ends] : awaited) {
+      if (stopped.contains(name) || !matches_any(rule.topics, name)) continue;
+      topics.insert(name);
+      is_caught_up = is_caught_up && SafeOffsets::is_caught_up(ends);
+    }
+    if (is_caught_up) ready_for_cutover_.merge(topics);
+  }
+}
+
+// Without any offset, a consumer would follow its auto.offset.reset, and might skip all records.
+void GroupSync::limit_to_safe_offsets(Plan& plan, SourceGroups& source, const MirrorOffsets& offsets) const {
+  const std::string& group = plan.source->group;
+  for (auto& [partition, wanted] : plan.wanted.offsets) {
+    const auto& [topic, index] = partition;
+    if (ready_for_cutover_.contains(topic)) continue;
+    const std::int64_t start = offsets.topics.at(topic)[static_cast<std::size_t>(index)].source_start;
+    SafeOffsets::Position limit{std::max<std::int64_t>(start, 0)};
+    const auto raise_to = [&limit](const SafeOffsets::Position& safe) {
+      if (safe.offset >= limit.offset) limit = safe;
+    };
+    if (const auto here = plan.here.offsets.find(partition); here != plan.here.offsets.end())
+      raise_to(here->second);
+    if (const auto* safe = safe_.find(group, partition)) raise_to(*safe);
+    if (wanted.offset <= limit.offset) continue;
+    wanted = std::move(limit);
+    source.obstacles.try_emplace(topic, fmt::format("the offsets of group {} to be copied", group));
+  }
+}
+
+bool GroupSync::decide(Plan& plan, SourceGroups& source, const MirrorOffsets& ends) {
   const std::string& name = plan.source->group;
-  if (plan.source->is_share_group || context_.state.released_groups.contains(name)) return false;
+  if (context_.state.released_groups.contains(name)) return false;
+  if (plan.source->is_share_group) {
+    limit_to_safe_offsets(plan, source, ends);
+    return false;
+  }
   auto& hashes = context_.state.commits[name];
   auto offsets = by_topic(plan.here);
   auto theirs = by_topic(*plan.source);
@@ -176,6 +226,7 @@ bool GroupSync::decide(Plan& plan, SourceGroups& source) {
     if (is_consumers_commit(here, theirs[topic], hashes[topic]))
       return release(name, "a consumer has committed offsets here");
   }
+  limit_to_safe_offsets(plan, source, ends);
   if (source.unstable.contains(name)) plan.deleted.offsets.clear();
   deletions_[name] =
       plan.deleted.offsets.empty() ? 0 : std::min(deletions_[name] + 1, kPassesToDeleteOffsets);
@@ -281,7 +332,8 @@ aio::Task<base::Result<>> GroupSync::sync(SourceGroups& source, const MirrorOffs
   for (std::size_t i = 0; i < plans.size(); ++i) plans[i].source = &source.groups[i];
   co_await for_each_plan("read", [&](Plan& plan) { return read(plan, offsets); });
   std::erase_if(plans, [](const Plan& plan) { return !plan.is_read; });
-  for (Plan& plan : plans) has_unsaved_hashes_ |= decide(plan, source);
+  find_safe_offsets(source, offsets);
+  for (Plan& plan : plans) has_unsaved_hashes_ |= decide(plan, source, offsets);
   const auto is_released = [this](const Plan& plan) {
     return context_.state.released_groups.contains(plan.source->group);
   };

@@ -1,5 +1,5 @@
-// Commits the offsets of a source's groups here, including rewinds and deletions, but never beyond the copied
-// records.
+// Commits the offsets of a source's groups here, including rewinds and deletions, but only as far as a
+// failover may resume from (safe_offsets.h).
 //
 // A group that has run here, with members or with commits of its own, is left alone until it is deleted here.
 //
@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/mirror/findings.h"
+#include "broker/mirror/safe_offsets.h"
 #include "broker/mirror/source_groups.h"
 #include "broker/mirror/topic_offsets.h"
 
@@ -48,11 +49,15 @@ class GroupSync {
   void forget_commits(const SourceGroups& source);
   aio::Task<base::Result<>> read(Plan& plan, const MirrorOffsets& offsets) const;
   // Returns whether the state has changed, and has to be saved before the plan is applied.
-  bool decide(Plan& plan, SourceGroups& source);
+  bool decide(Plan& plan, SourceGroups& source, const MirrorOffsets& ends);
+  void find_safe_offsets(const SourceGroups& source, const MirrorOffsets& offsets);
+  void limit_to_safe_offsets(Plan& plan, SourceGroups& source, const MirrorOffsets& offsets) const;
   aio::Task<base::Result<>> apply(const Plan& plan, bool is_forced);
   void account_for(const Plan& plan, Findings& findings) const;
 
   const MirrorContext& context_;
+  SafeOffsets safe_;
+  std::set<std::string> ready_for_cutover_;  // The groups of these topics need no other topic's records.
   std::map<std::string, Commit> commits_;
   std::map<std::string, int>
       deletions_;                   // These count the passes in a row in which the source lacks offsets.

@@ -95,6 +95,17 @@ aio::Task<> SourceSync::sync(const SourceCluster& source) {
          synced);
 
   const LocalTopics local = context_.local_topics();
+  const bool is_following =
+      context_.is_dry_run()
+          ? std::ranges::any_of(source.topics, [&](const auto& topic) { return spec.selects(topic.first); })
+          : std::ranges::any_of(local, [](const auto& topic) { return topic.second.is_fetched(); });
+  // The groups are read before the topics' ends, which must cover all that the groups had written by then.
+  SourceGroups groups;
+  base::Result<> committed = co_await permissions_.check(checks_permissions);
+  if (committed && is_following && !spec.groups.is_empty()) {
+    groups = co_await read_source_groups(context_.broker.reactor, source_, source, spec.groups,
+                                         groups_.copied_groups(), has_cutover);
+  }
   const std::int64_t time_ms = context_.broker.reactor.wall_ms();
   if (checks_configs) offsets_ = {};
   offsets_ = co_await read_offsets(context_, source_, source, local, offsets_, has_cutover);
@@ -105,10 +116,6 @@ aio::Task<> SourceSync::sync(const SourceCluster& source) {
                                       "Failed to reach a broker at the address that the source advertises")));
   lag_.observe(local, offsets, time_ms);
   if (!context_.is_dry_run()) co_await lag_.store_progress(local);
-  const bool is_following =
-      context_.is_dry_run()
-          ? std::ranges::any_of(source.topics, [&](const auto& topic) { return spec.selects(topic.first); })
-          : std::ranges::any_of(local, [](const auto& topic) { return topic.second.is_fetched(); });
   if (synced && !is_following && local.empty() && topics_.unsettled().empty() && topics_.problems().empty() &&
       (spec.promote.empty() || context_.state.topics.empty()))
     problems_.push_back({"NoTopics",
@@ -116,10 +123,7 @@ aio::Task<> SourceSync::sync(const SourceCluster& source) {
                          "describe the topics"});
 
   Findings findings(spec);
-  SourceGroups groups;
-  base::Result<> committed = co_await permissions_.check(checks_permissions);
-  if (committed && is_following)
-    committed = co_await sync_groups(source, offsets, has_cutover, groups, findings);
+  if (committed && is_following) committed = co_await sync_groups(offsets, has_cutover, groups, findings);
   report("GroupSyncFailed", committed);
   if (spec.acls && is_following && (checks_configs || has_cutover || !acl_outcome_ || !has_synced_acls_)) {
     acl_outcome_ = co_await acls_.sync(source);
@@ -144,16 +148,13 @@ aio::Task<> SourceSync::sync(const SourceCluster& source) {
   }
 }
 
-aio::Task<base::Result<>> SourceSync::sync_groups(const SourceCluster& source, const MirrorOffsets& offsets,
-                                                  bool has_cutover, SourceGroups& groups,
-                                                  Findings& findings) {
+aio::Task<base::Result<>> SourceSync::sync_groups(const MirrorOffsets& offsets, bool has_cutover,
+                                                  SourceGroups& groups, Findings& findings) {
   const Spec& spec = context_.spec;
   if (spec.groups.is_empty()) {
     findings.add(account::State::kOmitted, "Groups", "No groups are selected.");
     co_return base::Result<>{};
   }
-  groups = co_await read_source_groups(context_.broker.reactor, source_, source, spec.groups,
-                                       groups_.copied_groups(), has_cutover);
   account_for_group_selection(spec, groups.listed, findings);
   co_return co_await groups_.sync(groups, offsets, has_cutover, findings);
 }

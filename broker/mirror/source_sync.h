@@ -40,8 +40,8 @@ class SourceSync {
 
  private:
   aio::Task<> sync(const SourceCluster& source);
-  aio::Task<base::Result<>> sync_groups(const SourceCluster& source, const MirrorOffsets& offsets,
-                                        bool has_cutover, SourceGroups& groups, Findings& findings);
+  aio::Task<base::Result<>> sync_groups(const MirrorOffsets& offsets, bool has_cutover, SourceGroups& groups,
+                                        Findings& findings);
   aio::Task<> account_for_source(const SourceCluster& source, bool measures_disks, Findings& findings);
   std::optional<Problem> check_identity(const SourceCluster& source) const;
   void report(const std::string& reason, const base::Result<>& outcome);

@@ -60,7 +60,9 @@ aio::Task<> read_local_offsets(const MirrorContext& context, const LocalTopics& 
   // A leader that does not respond leaves only its own partitions unknown.
   std::ignore = co_await peers::run_queries(context.broker.links, context.broker.reactor,
                                             peers::group_by_leader(queries),
-                                            {.timeout = kLocalTimeout, .read_time = kLocalTimeout});
+                                            {.timeout = kLocalTimeout,
+                                             .read_time = kLocalTimeout,
+                                             .is_read_committed = field == &PartitionOffsets::local_stable});
   for (const peers::OffsetQuery& query : queries) {
     if (query.answer.error == kafka::ErrorCode::kNone)
       offsets.topics[query.topic->name][static_cast<std::size_t>(query.partition)].*field =
@@ -88,6 +90,8 @@ aio::Task<MirrorOffsets> read_offsets(const MirrorContext& context, SourceClient
   co_await read_source_offsets(client, source, offsets, &PartitionOffsets::source_end);
   if (is_for_cutover) co_await read_local_offsets(context, local, offsets, &PartitionOffsets::local_start);
   co_await read_local_offsets(context, local, offsets, &PartitionOffsets::local_end);
+  if (!context.spec.groups.is_empty())
+    co_await read_local_offsets(context, local, offsets, &PartitionOffsets::local_stable);
   co_return offsets;
 }
 

@@ -21,6 +21,7 @@ struct PartitionOffsets {
   std::int64_t source_end = -1;
   std::int64_t local_start = -1;
   std::int64_t local_end = -1;  // This is the high watermark, which is read after the source's offsets.
+  std::int64_t local_stable = -1;
 
   bool is_known() const { return source_start >= 0 && source_end >= 0 && local_end >= 0; }
   std::int64_t lag() const {

@@ -169,7 +169,7 @@ class MetadataNode final : public ControllerApi, private raft::RaftListener {
   kafka::ControllerRegistrationRequest own_registration() const;
   At at() const { return {options_.reactor->now(), raft_->end_offset()}; }
   void write_snapshot_if_due();
-  aio::Task<> write_snapshot(ImagePtr image, std::int64_t last_timestamp_ms);
+  aio::Task<> write_snapshot(ImagePtr image, std::int64_t last_timestamp_ms, bool is_purge);
   void drop_pending();
   void arm_timer();
   void fail(const base::Error& error);
@@ -189,6 +189,7 @@ class MetadataNode final : public ControllerApi, private raft::RaftListener {
   std::int64_t last_timestamp_ms_ = 0;  // Of the newest batch that is published.
   SnapshotSchedule snapshot_schedule_;
   bool is_writing_snapshot_ = false;
+  bool is_purge_due_ = false;  // The log or a snapshot contains credentials that have been replaced.
   // Set while the state is loaded from this snapshot; the log is not followed meanwhile.
   std::optional<raft::OffsetAndEpoch> loading_{};
   bool is_following_ = false;                       // The rest of the log is being replayed.

@@ -14,6 +14,7 @@ namespace {
 // Of one batch of a snapshot.
 constexpr std::size_t kBatchRecordsMax = 1024;
 constexpr std::size_t kSnapshotBatchBytesMax = 1 << 20;
+constexpr base::Duration kPurgeRetry = base::seconds(1);
 
 base::Result<> write_image(const MetadataImage& image, raft::SnapshotWriter& writer) {
   std::vector<base::Bytes> batch;
@@ -35,22 +36,32 @@ base::Result<> write_image(const MetadataImage& image, raft::SnapshotWriter& wri
 
 void MetadataNode::write_snapshot_if_due() {
   const base::MonoTime now = options_.reactor->now();
-  if (is_writing_snapshot_ || is_failed_ || !snapshot_schedule_.is_due(now)) return;
+  const bool is_purge = is_purge_due_ && raft_->end_offset() == images_.current()->last_offset() + 1;
+  if (is_writing_snapshot_ || is_failed_ || !(is_purge || snapshot_schedule_.is_due(now))) return;
   // Half a transaction is in no image, but the offset would be behind it.
   if (!controller_.is_active() && committed_.is_in_transaction()) return;
   snapshot_schedule_.restart(now);
   is_writing_snapshot_ = true;
-  aio::spawn(gate_, "metadata snapshot", write_snapshot(images_.current(), last_timestamp_ms_));
+  if (is_purge) is_purge_due_ = false;
+  aio::spawn(gate_, "metadata snapshot", write_snapshot(images_.current(), last_timestamp_ms_, is_purge));
 }
 
-aio::Task<> MetadataNode::write_snapshot(ImagePtr image, std::int64_t last_timestamp_ms) {
+aio::Task<> MetadataNode::write_snapshot(ImagePtr image, std::int64_t last_timestamp_ms, bool is_purge) {
   const raft::OffsetAndEpoch id{image->last_offset() + 1, image->last_epoch()};
   auto write = [image](raft::SnapshotWriter& writer) { return write_image(*image, writer); };
-  const auto written = co_await raft_->write_snapshot(id, last_timestamp_ms, std::move(write));
-  is_writing_snapshot_ = false;
+  base::Result<bool> written = true;
+  if (is_purge) written = co_await raft_->purge_before(id.offset);
+  const bool may_write = written.value_or(false);
+  if (may_write) written = co_await raft_->write_snapshot(id, last_timestamp_ms, std::move(write));
   // The log has everything still.
   if (!written)
     log.error("Failed to write a metadata snapshot at offset {}: {}", id.offset, written.error().what());
+  if (is_purge && !(may_write && written)) {
+    is_purge_due_ = true;
+    (void)co_await aio::sleep_for(*options_.reactor, kPurgeRetry);
+  }
+  is_writing_snapshot_ = false;
+  if (is_purge_due_) write_snapshot_if_due();
 }
 
 void MetadataNode::on_snapshot(const raft::OffsetAndEpoch& id) {

@@ -28,9 +28,11 @@ aio::Task<> query_replicas(aio::Reactor& here, Queries queries, QueryOptions opt
     if (const auto offset = kafka::offset_in_question(query.timestamp)) {
       query.answer = co_await replication::find_time_of(set, keys[i], *offset, deadline);
     } else {
-      query.answer =
-          co_await set.find_offset(keys[i], query.timestamp, replication::Isolation::kReadUncommitted,
-                                   kafka::LeaderEpoch(query.leader_epoch));
+      using replication::Isolation;
+      const auto isolation =
+          options.is_read_committed ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
+      query.answer = co_await set.find_offset(keys[i], query.timestamp, isolation,
+                                              kafka::LeaderEpoch(query.leader_epoch));
     }
   };
   co_await replication::visit_sets(*options.replicas, here, keys, look);
@@ -41,6 +43,7 @@ aio::Task<base::Result<>> query_broker(BrokerLinks& links, aio::Reactor& here, Q
   kafka::ListOffsetsRequest request;
   // A consumer gets the high watermark. Only a broker may request the time of an offset.
   request.replica_id = kafka::offset_in_question(queries.front()->timestamp) ? links.self().value() : -1;
+  request.isolation_level = options.is_read_committed ? 1 : 0;
   request.timeout_ms = static_cast<std::int32_t>(options.read_time / base::milliseconds(1));
   // Kafka responds in any order. Only Penstock is queried twice for one partition, and it keeps the order.
   std::multimap<std::pair<std::string_view, std::int32_t>, OffsetQuery*> open;

@@ -36,6 +36,7 @@ struct QueryOptions {
   std::size_t queries_per_request = SIZE_MAX;
   // If it is set, this broker's own partitions are read without a request.
   replication::ReplicaManager* replicas = nullptr;
+  bool is_read_committed = false;  // The latest offset is then the last stable offset.
 };
 
 // Queries all leaders at once, and returns the first error of a connection. The queries outlive the task.

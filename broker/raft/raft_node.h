@@ -114,6 +114,10 @@ class RaftNode {
   // goes on without it.
   aio::Task<base::Result<bool>> write_snapshot(OffsetAndEpoch id, std::int64_t last_timestamp_ms,
                                                WriteState write);
+  // Deletes the log and the snapshots before `offset` soon after there is a snapshot at it, whatever the
+  // retention. Returns false, and does nothing, unless the log ends there. REQUIRES: `offset` is not above
+  // the high watermark. ERRORS: kIo, kNoSpace.
+  aio::Task<base::Result<bool>> purge_before(Offset offset);
 
   // Appends the records as one batch, so that all or none is committed. Returns the offset of the last.
   // REQUIRES: records is not empty. ERRORS: kConflict (not the leader of that epoch), kIo, kNoSpace (the

@@ -12,6 +12,8 @@ namespace {
 
 // As Kafka's cleaner.
 constexpr base::Duration kCleaningInterval = base::seconds(60);
+// A replica that has not fetched the log's end by then must fetch the snapshot instead.
+constexpr base::Duration kPurgeDelay = base::seconds(3);
 
 base::Result<std::int64_t> write_file(base::Disk& disk, const std::string& directory,
                                       const OffsetAndEpoch& id, SnapshotBuilder::Options options,
@@ -57,10 +59,22 @@ aio::Task<base::Result<bool>> RaftNode::write_snapshot(OffsetAndEpoch id, std::i
   co_return true;
 }
 
+aio::Task<base::Result<bool>> RaftNode::purge_before(Offset offset) {
+  if (is_stopped_ || log_->end_offset() != offset) co_return false;
+  CO_TRY_ASSIGN(auto mark, log_->begin_purge(options_.reactor->wall_ms()));
+  CO_TRY(co_await aio::run_blocking(*options_.reactor, std::move(mark.run)));
+  // Without a timer, clean() is running, and sets the next one.
+  if (clean_timer_ != aio::TimerId::kNone) arm_cleaning();
+  co_return true;
+}
+
 void RaftNode::arm_cleaning() {
   if (is_stopped_) return;
-  clean_timer_ = options_.reactor->call_after(
-      kCleaningInterval, [this] { aio::spawn(gate_, "clean the metadata log", clean()); });
+  options_.reactor->cancel(clean_timer_);
+  clean_timer_ = options_.reactor->call_after(log_->is_purging() ? kPurgeDelay : kCleaningInterval, [this] {
+    clean_timer_ = aio::TimerId::kNone;
+    aio::spawn(gate_, "clean the metadata log", clean());
+  });
 }
 
 aio::Task<> RaftNode::clean() {

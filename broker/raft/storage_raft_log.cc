@@ -92,6 +92,8 @@ base::Result<std::unique_ptr<StorageRaftLog>> StorageRaftLog::open(StorageRaftLo
       new StorageRaftLog(std::move(options), std::move(log), std::move(snapshots), std::move(history)));
   TRY(opened->scan());
   opened->acknowledged_ = owed;
+  // If the purge's snapshot was not written, replaying the log requests the purge again.
+  if (opened->options_.disk->exists(opened->purge_marker_path())) opened->purge_offset_ = Offset(0);
   return opened;
 }
 

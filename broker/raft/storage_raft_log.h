@@ -69,6 +69,11 @@ class StorageRaftLog final : public RaftLog {
   // begins at 0 or at a snapshot. What is left to do is run on the blocking pool. ERRORS: kIo.
   base::Result<std::vector<storage::BackgroundJob>> clean(const SnapshotRetention& retention,
                                                           std::int64_t now_ms);
+  // Rolls the log, and makes clean() delete everything before its present end once there is a snapshot at
+  // that offset or later. Run the job before writing that snapshot: it lets a restart finish the purge.
+  // ERRORS: kIo, kNoSpace.
+  base::Result<storage::BackgroundJob> begin_purge(std::int64_t now_ms);
+  bool is_purging() const { return purge_offset_.has_value(); }
   // One from the leader is, and `quorum` is what it says. REQUIRES: it does not end before the log begins.
   void add_fetched_snapshot(const OffsetAndEpoch& id, const SnapshotInfo& info, QuorumRecords quorum);
   base::Result<> close() { return log_->close(); }
@@ -77,6 +82,8 @@ class StorageRaftLog final : public RaftLog {
   StorageRaftLog(StorageRaftLogOptions options, std::unique_ptr<storage::Log> log, SnapshotStore snapshots,
                  QuorumHistory history);
   base::Result<> scan();
+  std::string purge_marker_path() const { return options_.directory + "/purge-pending"; }
+  base::Result<> delete_before(const OffsetAndEpoch& oldest, const char* reason, std::int64_t now_ms);
 
   const StorageRaftLogOptions options_;
   std::unique_ptr<storage::Log> log_;
@@ -89,6 +96,7 @@ class StorageRaftLog final : public RaftLog {
   };
   std::optional<Fetched> fetched_;     // The newest.
   std::vector<std::string> unneeded_;  // Files of snapshots that are forgotten.
+  std::optional<Offset> purge_offset_;
   std::shared_ptr<storage::FlushJob> flush_;
   bool is_cut_ = false;  // Since the last flush began.
 };

@@ -39,19 +39,43 @@ base::Result<> StorageRaftLog::start_at(const OffsetAndEpoch& id) {
   return {};
 }
 
+base::Result<storage::BackgroundJob> StorageRaftLog::begin_purge(std::int64_t now_ms) {
+  TRY(log_->roll(now_ms));
+  purge_offset_ = end_offset();
+  const std::string path = purge_marker_path();
+  return storage::BackgroundJob{"failed to create " + path, [disk = options_.disk, path] {
+                                  return base::write_file_atomically(*disk, path, {});
+                                }};
+}
+
+base::Result<> StorageRaftLog::delete_before(const OffsetAndEpoch& oldest, const char* reason,
+                                             std::int64_t now_ms) {
+  // A snapshot is of what is committed.
+  log_->set_high_watermark(std::max(log_->high_watermark(), oldest.offset));
+  TRY(log_->increment_log_start_offset(oldest.offset, storage::DeletionReason::kSnapshot));
+  for (std::size_t deleted = 1; deleted > 0;) {
+    TRY_ASSIGN(deleted, log_->apply_retention(now_ms));
+  }
+  for (const auto& old : snapshots_.forget_before(oldest)) {
+    logger.info("Deleting metadata snapshot {} {}; the metadata log now starts at offset {}",
+                snapshot_file_name(old), reason, oldest.offset);
+    unneeded_.push_back(snapshot_path(old));
+  }
+  return {};
+}
+
 base::Result<std::vector<storage::BackgroundJob>> StorageRaftLog::clean(const SnapshotRetention& retention,
                                                                         std::int64_t now_ms) {
   TRY(log_->roll_if_old(now_ms));
-  while (const auto oldest = snapshots_.next_oldest(retention, log_->size_bytes(), now_ms)) {
-    // A snapshot is of what is committed.
-    log_->set_high_watermark(std::max(log_->high_watermark(), oldest->offset));
-    TRY(log_->increment_log_start_offset(oldest->offset, storage::DeletionReason::kSnapshot));
-    TRY(log_->apply_retention(now_ms));
-    for (const auto& old : snapshots_.forget_before(*oldest)) {
-      logger.info("Deleting metadata snapshot {} due to retention; the metadata log now starts at offset {}",
-                  snapshot_file_name(old), oldest->offset);
-      unneeded_.push_back(snapshot_path(old));
-    }
+  while (const auto oldest = snapshots_.next_oldest(retention, log_->size_bytes(), now_ms))
+    TRY(delete_before(*oldest, "due to retention", now_ms));
+  // A fetched snapshot is ahead of the log until start_at() has run.
+  const auto latest = snapshots_.latest();
+  const bool is_purged =
+      purge_offset_ && latest && latest->offset >= *purge_offset_ && latest->offset <= end_offset();
+  if (is_purged) {
+    TRY(delete_before(*latest, "to remove replaced credentials", now_ms));
+    purge_offset_.reset();
   }
   // Snapshots first: a log that begins behind its oldest snapshot is put right when it is opened.
   std::vector<storage::BackgroundJob> jobs;
@@ -59,6 +83,10 @@ base::Result<std::vector<storage::BackgroundJob>> StorageRaftLog::clean(const Sn
     jobs.push_back({"failed to remove " + path, [disk = options_.disk, path] { return disk->remove(path); }});
   }
   for (auto& job : log_->take_jobs()) jobs.push_back(std::move(job));
+  if (is_purged) {
+    const std::string path = purge_marker_path();
+    jobs.push_back({"failed to remove " + path, [disk = options_.disk, path] { return disk->remove(path); }});
+  }
   return jobs;
 }
 

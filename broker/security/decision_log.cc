@@ -72,6 +72,11 @@ std::string describe_refusal(const Access& access) {
 
 std::string describe_remedy(const Access& access, const Acl* denial) {
   if (denial == nullptr) {
+    // The command must not grant more than was requested, or access to another name.
+    const auto is_exact = [](std::string_view name) { return shown(name) == fmt::format("'{}'", name); };
+    if (!is_exact(access.principal) || access.principal == "User:*" || !is_exact(access.name) ||
+        (access.name == "*" && !access.is_any_name))
+      return {};
     return fmt::format("--add --allow-principal {} --operation {} --{}", shown(access.principal),
                        operation_text(access.operation),
                        resource(access.kind, access.is_any_name ? "NAME" : access.name));

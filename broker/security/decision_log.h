@@ -28,6 +28,7 @@ class DecisionLog {
 // Each is one line, whatever the names hold. "'User:bob' at 10.0.0.7 may not Read topic 'orders'"
 std::string describe_refusal(const Access& access);
 // The arguments of kafka-acls that take the denial back or, without one, grant the access.
+// They are empty if no command would grant exactly that.
 std::string describe_remedy(const Access& access, const Acl* denial);
 
 }  // namespace penstock::security

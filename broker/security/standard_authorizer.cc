@@ -41,9 +41,10 @@ class StandardAuthorizer final : public Authorizer {
       return true;
     if (access.is_any_name && acls->grants_any(access)) return true;
     if (is_told(access)) {
-      log.info("{}: {}. To change this, run kafka-acls {}", describe_refusal(access),
+      const std::string remedy = describe_remedy(access, verdict.denial);
+      log.info("{}: {}{}", describe_refusal(access),
                verdict.denial == nullptr ? "no ACL allows it" : "an ACL denies it",
-               describe_remedy(access, verdict.denial));
+               remedy.empty() ? "" : ". To change this, run kafka-acls " + remedy);
     }
     return false;
   }

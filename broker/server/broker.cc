@@ -10,6 +10,7 @@
 #include "broker/server/env/logger.h"
 #include "broker/server/env/thread_environment.h"
 #include "broker/server/env/version.h"
+#include "broker/server/file_permissions.h"
 #include "broker/server/node.h"
 #include "broker/server/preflight.h"
 #include "broker/storage/directory_layout.h"
@@ -89,6 +90,8 @@ void Broker::follow_memory_limit() {
   environment_->control().post([&node = *node_, bytes] { node.set_memory_limit(bytes); });
 }
 
+const std::string& Broker::metadata_directory() const { return node_->context.metadata_directory(); }
+
 base::Result<> Broker::start(const std::function<bool()>& is_stop_wanted) {
   Node& node = *node_;
   log.info("{}", kVersionText);
@@ -102,6 +105,9 @@ base::Result<> Broker::start(const std::function<bool()>& is_stop_wanted) {
   base::keep_spare_files(kSpareFiles);
   TRY(open_directory(node, is_stop_wanted));
   TRY(node.open());
+  deny_others_existing_files(node.context.directory);
+  if (node.context.metadata_directory() != node.context.directory)
+    deny_others_existing_files(node.context.metadata_directory());
   auto starting = begin_call(environment_->control(), [&node] { return node.start(); });
   bool is_given_up = false;
   while (starting.wait_for(kBrokerLookEvery) != std::future_status::ready) {

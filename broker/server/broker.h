@@ -28,6 +28,8 @@ class Broker {
   Broker(const Broker&) = delete;
   Broker& operator=(const Broker&) = delete;
 
+  const std::string& metadata_directory() const;
+
   // Call this before start(), which then creates the topics that do not exist.
   void set_initial_topics(std::vector<env::InitialTopic> topics);
 

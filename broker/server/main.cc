@@ -21,6 +21,7 @@
 #include "broker/server/container/data_directory.h"
 #include "broker/server/container/sole_broker_claim.h"
 #include "broker/server/env/version.h"
+#include "broker/server/file_permissions.h"
 #include "broker/server/format/format.h"
 #include "broker/server/restored_copy.h"
 #include "broker/storage/log_directory.h"
@@ -101,6 +102,17 @@ int run(penstock::server::Broker& broker, const sigset_t& signals, const Options
   return signal == 0 ? 1 : 0;
 }
 
+// Arguments and variables do not tell a first start from a lost volume. This runs at every start, because the
+// process may have been killed just after formatting.
+Result<> guard_initial_voters(const std::vector<std::string>& directories) {
+  penstock::base::PosixDisk disk;
+  for (const std::string& directory : directories) {
+    const std::string path = directory + "/" + std::string(penstock::storage::kMetadataPartitionDirectory);
+    TRY(penstock::raft::guard_initial_voter(disk, path));
+  }
+  return {};
+}
+
 int serve(const Options& options) {
   auto properties = penstock::server::load_properties(options);
   const auto refuse_config = [&](const penstock::base::Error& error) {
@@ -129,6 +141,11 @@ int serve(const Options& options) {
   const sigset_t signals = block_signals();
   auto broker = penstock::server::Broker::create(std::move(*properties), std::move(*redirects));
   if (!broker) return refuse_config(broker.error());
+  // The file of --first-start records which voters have started.
+  if (options.format_if_empty && std::ranges::count(options.format_arguments, "--first-start") == 0) {
+    if (auto guarded = guard_initial_voters({(*broker)->metadata_directory()}); !guarded)
+      return refuse(guarded.error(), nullptr);
+  }
   return run(**broker, signals, options);
 }
 
@@ -164,14 +181,8 @@ int serve_from_environment(const Options& options) {
     const auto formatted = server::format_if_empty(translation->properties, translation->format_arguments);
     if (!formatted) return refuse(formatted.error(), nullptr);
   }
-  // The variables do not tell a first start from a lost volume. This runs at every start, because the process
-  // may have been killed just after formatting.
-  penstock::base::PosixDisk disk;
-  for (const std::string& directory : translation->directories) {
-    const std::string path = directory + "/" + std::string(penstock::storage::kMetadataPartitionDirectory);
-    if (auto guarded = penstock::raft::guard_initial_voter(disk, path); !guarded)
-      return refuse(guarded.error(), nullptr);
-  }
+  if (auto guarded = guard_initial_voters(translation->directories); !guarded)
+    return refuse(guarded.error(), nullptr);
   (*broker)->set_initial_topics(translation->topics);
   return run(**broker, signals, options, claim ? &*claim : nullptr);
 }
@@ -179,6 +190,7 @@ int serve_from_environment(const Options& options) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  penstock::server::deny_others_new_files();
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   if (!arguments.empty() && arguments.front() == "format") {
     penstock::base::ignore_failures_of_stderr();

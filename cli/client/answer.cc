@@ -18,6 +18,7 @@
 #include "cli/view/json.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
+#include "operator/doctor/rules/words.h"
 
 namespace penstock::cli {
 
@@ -166,6 +167,13 @@ void remember_cluster_options(const Options& options) {
 
 std::string command_line(std::string_view words) {
   return fmt::format("'{} {}{}{}'", program_name(), words, detour_words(), connection_option_words);
+}
+
+std::string command_line(std::string_view words, std::string_view name) {
+  const std::string word = diagnosis::shell_word(name);
+  if (!name.starts_with('-')) return command_line(fmt::format("{} {}", words, word));
+  return fmt::format("'{} {}{}{} -- {}'", program_name(), words, detour_words(), connection_option_words,
+                     word);
 }
 
 std::string status_command_line() {

@@ -62,6 +62,8 @@ void remember_cluster_options(const Options& options);
 // Returns a command for advice, such as "'penstock topics list --bootstrap-server a:9092'". It has the
 // recorded options, because it would otherwise act on the default cluster.
 std::string command_line(std::string_view words);
+// Appends the name of a topic or a group, so that it is taken neither for an option nor for shell syntax.
+std::string command_line(std::string_view words, std::string_view name);
 // Returns the same for `penstock status`, which takes only the options that select a Kubernetes cluster.
 std::string status_command_line();
 

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <filesystem>
 
 #include <fmt/format.h>
 
@@ -34,6 +35,15 @@ Result<kube::Credentials> with_exec_plugin(kube::Credentials credentials) {
   return credentials;
 }
 
+base::Error stopped_cluster_error(const std::string& kubeconfig) {
+  const std::string home = std::filesystem::path(kubeconfig).parent_path();
+  return {Errc::kNotFound,
+          fmt::format(
+              "the local cluster in {} is not running. Start it with `penstock up`. To use the cluster in "
+              "~/.kube/config instead, pass --context NAME, or set $KUBECONFIG to that file",
+              home)};
+}
+
 }  // namespace
 
 bool is_kubectl_plugin() { return program_name().starts_with("kubectl"); }
@@ -59,9 +69,8 @@ std::string kubeconfig_of(const Options& options) {
   if (const auto file = options.value("kubeconfig")) return *file;
   if (is_kubectl_plugin() || !variable_text("KUBECONFIG").empty()) return "";
   const std::string local = local_cluster_kubeconfig();
-  if (const auto context = options.value("context"))
-    return kube::load_kubeconfig(local, *context) ? local : "";
-  return ::access(local.c_str(), R_OK) == 0 ? local : "";
+  const auto context = options.value("context");
+  return !context || kube::load_kubeconfig(local, *context) ? local : "";
 }
 
 std::vector<std::string> kubeconfig_files(const Options& options) {
@@ -86,13 +95,22 @@ Result<kube::Credentials> credentials_of(const Options& options) {
   auto found = is_by_pod ? kube::in_cluster_credentials()
                          : kube::load_kubeconfigs(files, options.value_or("context", ""));
   if (found) return with_exec_plugin(std::move(*found));
+  if (!options.has("kubeconfig") && !kubeconfig_of(options).empty() &&
+      found.error().code() == Errc::kNotFound)
+    return fail(stopped_cluster_error(files.front()));
   if (is_named || found.error().code() == Errc::kUnsupported) return found;
   if (is_kubectl_plugin())
     return fail(Errc::kNotFound, "no Kubernetes configuration found: " + found.error().what());
-  return fail(Errc::kNotFound,
-              "no Kubernetes configuration found: neither --kubeconfig nor $KUBECONFIG is set, and " +
-                  local_cluster_kubeconfig() + " does not exist (`penstock up` starts a local cluster); " +
-                  found.error().what());
+  return fail(
+      Errc::kNotFound,
+      "no Kubernetes configuration found: neither --kubeconfig nor $KUBECONFIG is set, and there is no "
+      "local cluster (`penstock up` starts one); " +
+          found.error().what());
+}
+
+void announce_target(const kube::Credentials& credentials) {
+  if (credentials.context.empty()) return fmt::print(stderr, "Using Kubernetes at {}\n", credentials.server);
+  fmt::print(stderr, "Using context {} at {}\n", credentials.context, credentials.server);
 }
 
 }  // namespace penstock::cli

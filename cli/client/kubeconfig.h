@@ -29,6 +29,9 @@ std::string kubeconfig_of(const Options& options);
 // That one, else those of $KUBECONFIG, else ~/.kube/config. Never none; they need not be there.
 std::vector<std::string> kubeconfig_files(const Options& options);
 
+// Names the Kubernetes cluster on standard error. A command calls it before it changes anything there.
+void announce_target(const kube::Credentials& credentials);
+
 // The options that lead to a KafkaCluster.
 inline constexpr const char* kWhereNames[] = {"kubeconfig", "context", "namespace", "kafka", "kafka-user"};
 

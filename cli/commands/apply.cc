@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/aio/sleep.h"
+#include "cli/client/kubeconfig.h"
 #include "cli/client/session.h"
 #include "cli/framework/command.h"
 #include "cli/framework/output.h"
@@ -247,6 +248,7 @@ Result<int> run_apply(const Options& options) {
     fmt::print(stderr, "penstock apply: {}\n", credentials.error().what());
     return 1;
   }
+  announce_target(*credentials);
   request->default_namespace = options.value_or("namespace", credentials->default_namespace);
   return run_with_kube(std::move(*credentials), [&request](HttpKubeClient& client, aio::Reactor& reactor) {
     return apply_main(client, reactor, *request);

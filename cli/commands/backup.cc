@@ -203,6 +203,10 @@ Task<Result<std::string>> restored_cluster_options(BackupSession& session, std::
 }
 
 Task<Result<int>> run_and_print(BackupSession& session, Format format, JobRequest request, Job job) {
+  if (session.uses_kubernetes() && request.action != Action::kVerify && !request.is_dry_run) {
+    CO_TRY_ASSIGN(const InKube kube, session.kubernetes());
+    announce_target(kube.client.credentials());
+  }
   CO_TRY_ASSIGN(const Outcome outcome, co_await job(session, request));
   session.clear_progress();
   if (request.suspends_retention && !request.is_dry_run && outcome.state == Outcome::State::kCompleted) {

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <thread>
 
 #include "base/clock.h"
@@ -45,6 +46,7 @@ Result<Offsets> parse_deletion_offsets(std::string_view text) {
 struct Deletion {
   std::int64_t before = 0;
   bool is_open = true;  // It is to be asked for, or again.
+  bool is_done = false;
   std::string outcome{};
 
   void end(std::string_view error, bool may_be_tried_again = false) {
@@ -109,7 +111,9 @@ Task<> delete_at_leader(kafka::AdminClient& admin, kafka::DeleteRecordsRequest r
       const auto asked = deletions.find({topic.name, one.partition_index});
       if (asked == deletions.end()) continue;
       asked->second.end(view::group_error_text(one.error_code), kafka::is_asked_again(one.error_code));
-      if (one.error_code == 0) asked->second.outcome = fmt::format("low_watermark: {}", one.low_watermark);
+      if (one.error_code != 0) continue;
+      asked->second.is_done = true;
+      asked->second.outcome = fmt::format("low_watermark: {}", one.low_watermark);
     }
   }
 }
@@ -150,7 +154,7 @@ Result<int> run_delete_records(const Options& options) {
     std::this_thread::sleep_for(client.backoff_min);
   }
   for (const auto& [where, one] : deletions) print_out("partition: {}\t{}\n", where.to_string(), one.outcome);
-  return 0;
+  return std::ranges::all_of(deletions, [](const auto& entry) { return entry.second.is_done; }) ? 0 : 1;
 }
 
 }  // namespace

@@ -394,9 +394,7 @@ Result<int> run_produce(const Options& options) {
   wait_for_brokers(producer.get());
   if (!done && encoder.has_schema())
     fmt::print(stderr, "ERROR Records written before the command stopped: {}\n", delivery.written());
-  // Kafka's tool only logs records that it could not send, unless it waits for each with --sync.
-  const bool are_failures_ignored = is_kafka_tool_mode() && !options.has("sync") && !is_interrupted();
-  return (delivery.finish() || are_failures_ignored) && done ? 0 : 1;
+  return delivery.finish() && done ? 0 : 1;
 }
 
 }  // namespace

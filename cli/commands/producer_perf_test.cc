@@ -183,11 +183,7 @@ Result<> measure_producer(const perf::ProduceLoad& load) {
   if (result.steady) print_total(*result.steady, " steady state");
   if (load.wants_metrics) write_output(perf::metrics_text(result.metrics));
   if (result.failed == 0) return {};
-  const std::string failure = fmt::format("ERROR Records that were not sent: {}", result.failed);
-  if (!is_kafka_tool_mode()) return fail(Errc::kUnavailable, failure);
-  (void)flush_output();
-  fmt::print(stderr, "{}\n", failure);  // Kafka's tool exits with 0.
-  return {};
+  return fail(Errc::kUnavailable, fmt::format("ERROR Records that were not sent: {}", result.failed));
 }
 
 Result<int> run_producer_perf_test(const Options& options) {

@@ -2,6 +2,7 @@
 
 #include "base/aio/sleep.h"
 #include "cli/client/answer.h"
+#include "cli/client/kubeconfig.h"
 #include "cli/framework/output.h"
 #include "cli/framework/progress.h"
 #include "cli/framework/words.h"
@@ -119,7 +120,11 @@ Result<int> run_restart(const Options& options) {
   if (options.positional().front().empty()) return fail(Errc::kInvalidArgument, "CLUSTER must not be empty");
   if (timeout_s && options.has("no-wait"))
     return fail(Errc::kInvalidArgument, "--timeout cannot be used with --no-wait");
-  return run_in_kube(options, [&](InKube kube) { return restart(kube, options, timeout_s); }) ? 0 : 1;
+  const auto work = [&](InKube kube) {
+    announce_target(kube.client.credentials());
+    return restart(kube, options, timeout_s);
+  };
+  return run_in_kube(options, work) ? 0 : 1;
 }
 
 }  // namespace

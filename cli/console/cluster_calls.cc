@@ -257,7 +257,8 @@ Answer group_call(const Call& call) {
 
 Answer transactions_call(const Call& call) {
   CO_TRY_ASSIGN(const auto listed, co_await cli::list_transactions(call.admin, {}));
-  CO_TRY_ASSIGN(const auto open, co_await cli::find_holders(call.admin, kHoldingMs, call.reactor.wall_ms()));
+  CO_TRY_ASSIGN(const auto open, co_await cli::find_holders(call.admin, kHoldingMs, call.reactor.wall_ms(),
+                                                            call.may_describe));
   Json json = {{"unanswered", open.unanswered}};
   Json& ids = json["ids"] = Json::array();
   for (const cli::ListedTransaction& one : listed) {
@@ -277,6 +278,8 @@ Answer transactions_call(const Call& call) {
     if (holder.transaction) {
       one["transactionalId"] = holder.transaction->transactional_id;
       one["timeoutMs"] = holder.transaction->timeout_ms;
+    } else if (holder.why_unknown) {
+      one["whyUnknown"] = *holder.why_unknown;
     } else {
       one["remedy"] =
           fmt::format("penstock transactions abort --topic {} --partition {} --start-offset {} {}",

@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/aio/sleep.h"
+#include "base/log.h"
 #include "base/text.h"
 #include "cli/console/calls.h"
 #include "cli/console/record_fetch.h"
@@ -181,6 +182,9 @@ Answer produce_call(const Call& call) {
   topic.name = name;
   topic.topic_id = place.topic_id;
   topic.partition_data.push_back({place.where.partition, kafka::RecordsRef::shared(std::move(batch))});
+  // This precedes the request, because a record may be written although no response arrives.
+  base::Logger("console").info("User {} is producing a record to partition {} of topic {}",
+                               view::text_of(call.session.user), index, view::text_of(name));
   const auto told = co_await call.admin.ask_broker(place.leader, std::move(request));
   if (!told) co_return fail(told.error().context("The record may or may not have been written"));
   if (told->responses.empty() || told->responses[0].partition_responses.empty())

@@ -208,9 +208,16 @@ class Server {
       if (known.writes && !settings_.may_write)
         co_return refusal(403,
                           "This console is read-only. To allow writes, start it with --access read-write.");
+      const bool is_authenticated = co_await sessions_.reauthenticate(session);
       const bool may_describe = co_await session->may_describe(reactor_.now());
-      if (session->is_refused)
+      if (session->is_refused) {
+        log.info("Ending a session of user {}, whose credentials the brokers no longer accept",
+                 view::text_of(session->user));
         co_return refusal(401, "The brokers no longer accept your credentials. Log in again.");
+      }
+      // The other calls stay available, because they show why no broker responds.
+      if (!is_authenticated && (known.writes || name == "records"))
+        co_return refusal(503, "Failed to verify your credentials, because no bootstrap server responded.");
       const Call call{reactor_, random_,      *session,   session->admin, watcher_,
                       values,   may_describe, balancing_, backups_,       schemas_};
       auto work = reply_with(known.answer(call));
@@ -253,6 +260,7 @@ class Server {
       log.info("User {} logged in", view::text_of(user));
       return reply(200, {{"token", *token}});
     }
+    log.info("Failed login of user {}: {}", view::text_of(user), view::text_of(token.error().what()));
     const Errc code = token.error().code();
     return refusal(code == Errc::kPermissionDenied ? 401 : status_of(code),
                    "Login failed: " + token.error().what());
@@ -281,6 +289,8 @@ Result<> serve(const Settings& settings) {
   aio::AsioReactor reactor(clock, pool);
   Server server(reactor, settings);
   Result<> outcome;
+  // Brokers log neither produced records nor offset commits, so this is the only trace of who made them.
+  base::set_log_level(base::LogLevel::kInfo);
   cli::catch_interrupts();
   aio::start_detached(server.run(outcome));
   reactor.run();

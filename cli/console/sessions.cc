@@ -22,6 +22,9 @@ Session::Session(aio::Reactor& reactor, aio::Transport& sockets, base::Random& r
     : user(options.security.login ? options.security.login->user : ""),
       began(reactor.now()),
       used(began),
+      login(options.security.login),
+      authenticated(began),
+      next_attempt(began),
       transport(reactor, sockets, random,
                 [security = options.security](const std::string&) { return security; }),
       admin(reactor, transport, random, options),
@@ -109,6 +112,23 @@ Task<base::Result<std::shared_ptr<Session>>> Sessions::open(kafka::SaslLogin log
   if (answer) co_return session;
   co_await end(session);
   co_return fail(answer.error());
+}
+
+Task<bool> Sessions::reauthenticate(std::shared_ptr<Session> session) {
+  if (!session->has_own_login) co_return true;
+  const base::MonoTime now = reactor_.now();
+  if (now - session->authenticated >= kReauthenticationInterval && now >= session->next_attempt) {
+    cli::AdminOptions options = options_;
+    options.security.login = session->login;
+    const auto probe = std::make_shared<Session>(reactor_, sockets_, random_, options);
+    const auto told =
+        co_await view::ask(probe->admin, view::kAnyBroker, kafka::DescribeClusterRequest{}, view::kPatience);
+    co_await end(probe);
+    if (told) session->authenticated = now;
+    if (!told) session->next_attempt = reactor_.now() + kReauthenticationInterval;
+    if (!told && told.error().code() == Errc::kPermissionDenied) session->is_refused = true;
+  }
+  co_return !session->is_refused && reactor_.now() - session->authenticated < kAuthenticationAgeMax;
 }
 
 void Sessions::make_room(const std::string& user) {

@@ -41,7 +41,10 @@ struct Session {
   base::MonoTime used;
   std::optional<base::MonoTime> bearer_ends;
   bool has_own_login = false;  // Somebody gave it at the page,
-  bool is_refused = false;     // and may_describe() has found that it is not accepted any more.
+  bool is_refused = false;     // and the brokers have been found not to accept it any more.
+  const std::optional<kafka::SaslLogin> login;
+  base::MonoTime authenticated;  // The login last worked on a new connection at this time.
+  base::MonoTime next_attempt;   // It is not tried again before this time.
   kafka::SecureTransport transport;
   kafka::AdminClient admin;
 
@@ -62,6 +65,8 @@ class Sessions {
   static constexpr std::size_t kLoginsAtOnceMax = 8;
   static constexpr base::Duration kIdleMax = std::chrono::minutes(30);
   static constexpr base::Duration kAgeMax = std::chrono::hours(12);
+  static constexpr base::Duration kReauthenticationInterval = std::chrono::seconds(15);
+  static constexpr base::Duration kAuthenticationAgeMax = std::chrono::seconds(45);
 
   // With `has_logins`, user and password of the options' login are replaced by each person's. Else there is
   // one session, for everybody. `random` makes the tokens, so nobody must be able to foresee it.
@@ -73,6 +78,10 @@ class Sessions {
   // With `bearer_ends` the password is an OAuth token, and `user` only what the session is called.
   aio::Task<base::Result<std::string>> log_in(std::string user, base::Secret password,
                                               std::optional<base::MonoTime> bearer_ends = {});
+  // A broker keeps serving a connection after its password has changed, so this tries the login on a new one
+  // every kReauthenticationInterval, and sets `is_refused`. Returns whether it has worked within
+  // kAuthenticationAgeMax.
+  aio::Task<bool> reauthenticate(std::shared_ptr<Session> session);
   void log_out(const std::string& token);
   // Null when there is none. It counts as used. A session that ends while it is held fails its calls.
   std::shared_ptr<Session> find(const std::string& token);

@@ -92,15 +92,20 @@ void print_group_deletions(GroupKind kind, const std::vector<std::string>& delet
             kind == GroupKind::kStreams ? "." : "");
 }
 
-// Deletes the internal topics of deleted streams groups, and returns the lines that report the outcome.
+// Deletes the internal topics of deleted streams groups, and returns the lines that report the outcome. Sets
+// `status` to 1 if a topic remains.
 Task<std::string> remove_internal_topics(AdminClient& admin,
-                                         std::map<std::string, std::vector<std::string>> topics_by_group) {
+                                         std::map<std::string, std::vector<std::string>> topics_by_group,
+                                         int& status) {
   std::vector<std::string> groups;
   std::string failures;
   for (const auto& [group, topics] : topics_by_group) {
     groups.push_back(group);
     const auto failed = co_await delete_internal_topics(admin, topics);
-    for (const auto& [topic, error] : failed) print_out("Failed to delete internal topic: {}\n", topic);
+    for (const auto& [topic, error] : failed) {
+      print_out("Failed to delete internal topic: {}\n", topic);
+      if (error.code() != Errc::kNotFound) status = 1;
+    }
     if (failed.empty()) continue;
     failures += fmt::format("* Internal topics of the streams group '{}' could not be deleted due to: {}\n",
                             group, failed.front().second.what());
@@ -124,13 +129,15 @@ Task<Result<std::vector<std::string>>> remove_group(AdminClient& admin, std::str
   co_return topics;
 }
 
-Task<Result<>> remove_groups(AdminClient& admin, GroupRequest request) {
+// Returns the exit status, which is 0 if none of the groups exists any longer.
+Task<Result<int>> remove_groups(AdminClient& admin, GroupRequest request) {
   CO_TRY_ASSIGN(const auto groups, co_await groups_of(admin, request));
   const bool checks_type = request.kind != GroupKind::kConsumer;
   std::vector<view::ListedGroup> listed;
   if (checks_type) {
     CO_TRY_ASSIGN(listed, co_await list_groups_of_kind(admin, request));
   }
+  int status = 0;
   std::vector<std::string> deleted;
   std::map<std::string, std::string> failed;
   std::map<std::string, std::vector<std::string>> internal_topics;
@@ -138,17 +145,21 @@ Task<Result<>> remove_groups(AdminClient& admin, GroupRequest request) {
     const std::string obstacle = checks_type ? deletion_obstacle(listed, group, request.kind) : "";
     if (!obstacle.empty()) {
       failed[group] = obstacle;
+      CO_TRY_ASSIGN(const auto of_all_types, co_await view::list_groups(admin, {}, {}));
+      if (std::ranges::find(of_all_types, group, &view::ListedGroup::id) != of_all_types.end()) status = 1;
     } else if (const auto topics = co_await remove_group(admin, group, request)) {
       deleted.push_back(group);
       if (!topics->empty()) internal_topics[group] = *topics;
     } else {
       failed[group] = topics.error().what();
+      if (topics.error().code() != Errc::kNotFound) status = 1;
     }
   }
-  const std::string topics_report = co_await remove_internal_topics(admin, std::move(internal_topics));
+  const std::string topics_report =
+      co_await remove_internal_topics(admin, std::move(internal_topics), status);
   print_group_deletions(request.kind, deleted, failed);
   write_output(topics_report);
-  co_return Result<>{};
+  co_return status;
 }
 
 // What became of each partition; -1 stands for a topic that is not there.
@@ -166,7 +177,7 @@ void print_deletions(const DeletionErrors& errors) {
   print_out("\n");
 }
 
-Task<Result<>> delete_offsets(AdminClient& admin, GroupRequest request) {
+Task<Result<int>> delete_offsets(AdminClient& admin, GroupRequest request) {
   const std::string group = request.groups.front();
   DeletionErrors errors;
   std::set<TopicPartition> partitions;
@@ -212,7 +223,9 @@ Task<Result<>> delete_offsets(AdminClient& admin, GroupRequest request) {
     print_out("Request succeeded for deleting offsets from group {}.\n", group);
   }
   print_deletions(errors);
-  co_return Result<>{};
+  if (response->error_code == kafka::to_wire(ErrorCode::kGroupIdNotFound)) co_return 0;
+  co_return has_failed || std::ranges::any_of(errors, [](const auto& one) { return one.second != 0; }) ? 1
+                                                                                                       : 0;
 }
 
 }  // namespace
@@ -274,15 +287,13 @@ Task<Result<int>> execute(AdminClient& admin, GroupRequest request, ResetPlan pl
       co_return 0;
     }
     case GroupAction::kDelete:
-      CO_TRY(co_await remove_groups(admin, std::move(request)));
-      co_return 0;
+      co_return co_await remove_groups(admin, std::move(request));
     case GroupAction::kResetOffsets:
       co_return co_await reset_offsets(admin, std::move(request), std::move(plan));
     case GroupAction::kDeleteOffsets: {
       auto deleting =
           kind == GroupKind::kShare ? delete_share_offsets(admin, request) : delete_offsets(admin, request);
-      CO_TRY(co_await std::move(deleting));
-      co_return 0;
+      co_return co_await std::move(deleting);
     }
     case GroupAction::kValidateRegex:
       break;  // Needs no cluster.

@@ -159,13 +159,30 @@ Task<Result<view::DescribedGroup>> describe_for_reset(AdminClient& admin, std::s
   co_return group;
 }
 
-Task<> delete_topics_after_reset(AdminClient& admin, std::string group, std::vector<std::string> topics) {
+// Returns whether the topics are gone.
+Task<bool> delete_topics_after_reset(AdminClient& admin, std::string group, std::vector<std::string> topics) {
   const auto failed = co_await delete_internal_topics(admin, std::move(topics));
-  if (failed.empty()) co_return;
+  if (failed.empty()) co_return true;
   const base::Error& error = failed.front().second;
   print_group_error(fmt::format(
       "Deleting internal topics for group '{}' failed {}", group,
       error.code() == Errc::kNotFound ? "because the topics do not exist." : "due to " + error.what()));
+  co_return std::ranges::all_of(failed, [](const auto& one) { return one.second.code() == Errc::kNotFound; });
+}
+
+// A file may deliberately cover more groups than --group selects. Returns whether it has rows that
+// --all-groups should have applied.
+bool warn_of_unused_rows(const ResetPlan& from_file, const std::vector<std::string>& groups,
+                         bool is_for_all) {
+  const std::set<std::string> selected(groups.begin(), groups.end());
+  bool has_unused = false;
+  for (const auto& [group, offsets] : from_file) {
+    if (selected.contains(group)) continue;
+    fmt::print(stderr, "WARN Ignoring {} row(s) of group '{}', which {}\n", offsets.size(), group,
+               is_for_all ? "does not exist. To create it, select it with --group" : "is not selected");
+    has_unused = true;
+  }
+  return has_unused && is_for_all;
 }
 
 void print_plan(const ResetPlan& plan, GroupKind kind) {
@@ -258,6 +275,7 @@ Task<Result<>> commit_offsets(AdminClient& admin, std::string group, GroupKind k
 Task<Result<int>> reset_offsets(AdminClient& admin, GroupRequest request, ResetPlan from_file) {
   const auto groups = co_await groups_of(admin, request);
   if (!groups) co_return fail(groups.error());
+  bool is_incomplete = warn_of_unused_rows(from_file, *groups, request.all_groups);
   ResetPlan plan;
   std::map<std::string, std::vector<std::string>> internal_topics;
   for (const std::string& group : *groups) {
@@ -273,22 +291,29 @@ Task<Result<int>> reset_offsets(AdminClient& admin, GroupRequest request, ResetP
       print_group_error(fmt::format(
           "Assignments can only be reset if the group '{}' is inactive, but the current state is {}.", group,
           described.state));
+      is_incomplete = is_incomplete || request.reset_to != ResetTo::kFile || !request.all_groups ||
+                      from_file.contains(group);
       continue;
     }
     if (request.reset_to == ResetTo::kFile && !from_file.contains(group)) {
       print_group_error(fmt::format("No reset plan for group {} found.", group));
+      is_incomplete = is_incomplete || !request.all_groups;
       continue;
     }
     CO_TRY_ASSIGN(offsets, co_await new_offsets(admin, group, request, from_file[group]));
     // If --input-topic was rejected, the offsets stay, and the state that belongs to them must stay too.
-    if (!described.topology || (offsets.empty() && !request.all_topics)) continue;
+    const bool is_rejected = request.kind == GroupKind::kStreams && offsets.empty() && !request.all_topics;
+    is_incomplete = is_incomplete || is_rejected;
+    if (!described.topology || is_rejected) continue;
     CO_TRY_ASSIGN(internal_topics[group], select_internal_topics(described, request));
   }
   std::optional<base::Error> error;
   for (auto next = plan.begin(); request.executes && next != plan.end(); ++next) {
     const auto done = co_await commit_offsets(admin, next->first, request.kind, next->second);
     if (done) {
-      co_await delete_topics_after_reset(admin, next->first, internal_topics[next->first]);
+      const bool are_gone =
+          co_await delete_topics_after_reset(admin, next->first, internal_topics[next->first]);
+      is_incomplete = is_incomplete || !are_gone;
       continue;
     }
     if (request.kind == GroupKind::kShare) co_return fail(done.error());
@@ -302,7 +327,7 @@ Task<Result<int>> reset_offsets(AdminClient& admin, GroupRequest request, ResetP
     print_plan(plan, request.kind);
   }
   if (error) co_return fail(*error);
-  co_return 0;
+  co_return is_incomplete ? 1 : 0;
 }
 
 }  // namespace penstock::cli

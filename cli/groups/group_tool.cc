@@ -93,8 +93,8 @@ Result<int> run_group_tool(const Options& options, GroupKind kind) {
       is_group_missing ? java_exception_prefix(kafka::to_wire(kafka::ErrorCode::kGroupIdNotFound)) : "";
   print_group_error(fmt::format("Executing {} group command failed due to {}{}", group_noun(kind), exception,
                                 done.error().what()));
-  // Of Kafka's three tools, only the one for streams groups reports a failure in its exit status.
-  return kind == GroupKind::kStreams ? 1 : 0;
+  // That a group does not exist is a valid description, except to Kafka's tool for streams groups.
+  return is_group_missing && kind != GroupKind::kStreams ? 0 : 1;
 }
 
 }  // namespace penstock::cli

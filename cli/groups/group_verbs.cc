@@ -173,7 +173,7 @@ Result<> check_empty(const view::DescribedGroup& group) {
   return fail(Errc::kConflict, fmt::format("group '{}' is not empty: it has {}.\n"
                                            "Stop its consumers first. Run {} to see their hosts.",
                                            printable(group.id), counted(std::ssize(group.members), "member"),
-                                           command_line("groups describe " + shell_word(group.id))));
+                                           command_line("groups describe", group.id)));
 }
 
 Task<Result<Answer>> reset(Asked asked, GroupRequest request) {

@@ -35,7 +35,8 @@ Result<std::string> take_quoted_field(std::string_view& text) {
   return fail(Errc::kInvalidArgument, "expected a comma after the closing quote");
 }
 
-// Consumes a row and its line end. Blank fields at the end, which spreadsheets add, are dropped.
+// Consumes a row and its line end. Blank fields at the end, which spreadsheets add, are dropped. Only a
+// quoted field keeps the blanks around it.
 Result<std::vector<std::string>> take_csv_row(std::string_view& text) {
   std::vector<std::string> fields;
   for (bool has_more = true; has_more;) {
@@ -43,8 +44,9 @@ Result<std::vector<std::string>> take_csv_row(std::string_view& text) {
     if (text.starts_with('"')) {
       TRY_ASSIGN(field, take_quoted_field(text));
     } else {
-      field = text.substr(0, text.find_first_of(",\r\n"));
-      text.remove_prefix(field.size());
+      const std::string_view plain = text.substr(0, text.find_first_of(",\r\n"));
+      text.remove_prefix(plain.size());
+      field = base::trim_config_value(plain);
     }
     if (fields.size() < kCsvFieldsMax) {
       fields.push_back(std::move(field));

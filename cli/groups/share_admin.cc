@@ -113,7 +113,7 @@ Task<Result<>> describe_share_groups(AdminClient& admin, GroupRequest request) {
   co_return Result<>{};
 }
 
-Task<Result<>> delete_share_offsets(AdminClient& admin, GroupRequest request) {
+Task<Result<int>> delete_share_offsets(AdminClient& admin, GroupRequest request) {
   std::map<std::string, std::string> statuses;
   kafka::DeleteShareGroupOffsetsRequest message;
   message.group_id = request.groups.front();
@@ -136,7 +136,8 @@ Task<Result<>> delete_share_offsets(AdminClient& admin, GroupRequest request) {
   ToolTable table({{"TOPIC", 15, true}, {"STATUS"}});
   for (const auto& [topic, status] : statuses) table.add({topic, status});
   print_out("\n{}", table.text());
-  co_return Result<>{};
+  if (response.error_code == kafka::to_wire(kafka::ErrorCode::kGroupIdNotFound)) co_return 0;
+  co_return std::ranges::all_of(statuses, [](const auto& one) { return one.second == "Successful"; }) ? 0 : 1;
 }
 
 Task<Result<>> alter_share_offsets(AdminClient& admin, std::string group, Offsets offsets) {

@@ -123,8 +123,9 @@ Result<> LocalHome::remove_data() const {
   fs::remove(file(kDeletionMarker), error);
   TRY(check_call(error, "delete", file(kDeletionMarker)));
   fs::remove(file(kHomeMarker), error);
-  // This fails if the user keeps other files here.
-  (void)::rmdir(path_.c_str());
+  // The default directory stays, so that commands do not turn to ~/.kube/config (location.h). Removing
+  // another one fails if the user keeps other files there.
+  if (const Result<LocalHome> user = of_user(); !user || user->path() != path_) (void)::rmdir(path_.c_str());
   return check_call(error, "delete", file(kHomeMarker));
 }
 

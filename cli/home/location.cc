@@ -1,5 +1,7 @@
 #include "cli/home/location.h"
 
+#include <unistd.h>
+
 #include <cstdlib>
 
 #include "cli/home/programs.h"
@@ -32,9 +34,13 @@ Result<LocalHome> select_home() {
 
 std::string local_cluster_kubeconfig() {
   if (const std::string path = configured_home(); !path.empty()) return path + "/kubeconfig";
+  if (const std::optional<LocalHome> running = running_checkout_home()) return running->kubeconfig();
   const Result<LocalHome> user = LocalHome::of_user();
-  if (user && is_cluster_running(*user) && !running_checkout_home()) return user->kubeconfig();
-  return std::string(kCheckoutHome) + "/kubeconfig";
+  if (user && is_cluster_running(*user)) return user->kubeconfig();
+  for (const Result<LocalHome>& home : {LocalHome::at(kCheckoutHome), user}) {
+    if (home && ::access(home->path().c_str(), F_OK) == 0) return home->kubeconfig();
+  }
+  return "";
 }
 
 }  // namespace penstock::cli

@@ -18,8 +18,9 @@ std::optional<LocalHome> running_checkout_home();
 // Returns the first of those two that is set, or else the user's state directory.
 base::Result<LocalHome> select_home();
 
-// Returns the kubeconfig of the local cluster that other commands use; the file may not exist. The cluster in
-// the user's state directory counts only while it runs, so that it does not hide ~/.kube/config indefinitely.
+// Returns the kubeconfig of the local cluster that other commands use, or an empty string if the user has
+// none. A cluster counts even if it is stopped or deleted, and the file is missing, so that a command that
+// was meant for it does not reach the cluster in ~/.kube/config.
 std::string local_cluster_kubeconfig();
 
 }  // namespace penstock::cli

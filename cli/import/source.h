@@ -28,6 +28,10 @@ using Json = nlohmann::json;
 inline constexpr std::string_view kNoAction = "No action is needed.";
 inline constexpr std::string_view kCorrectInput = "Correct the input, and import it again.";
 inline constexpr std::string_view kCopySecret = "Copy it to the new namespace before you apply the result.";
+inline constexpr std::string_view kPasswordSourceReason =
+    "The operator reads a user's password only from a Secret that is labeled for it.";
+inline constexpr std::string_view kPasswordSourceAction =
+    "Give the Secret of passwordSecretRef the label penstock.dev/password-source=true.";
 
 class Source;
 

@@ -102,8 +102,8 @@ class UpRun {
     if (!lock && lock.error().code() != Errc::kConflict) return fail(lock.error());
     const local::ProcessId runtime = find_program(home_, kRuntimeProgram);
     if (runtime) TRY(check_same_manifests(runtime));
-    // The pods' private keys are stored in the home.
-    if (plan_.is_secure && ::chmod(home_.path().c_str(), 0700) != 0)
+    // The home contains Secrets, such as the admin token and the pods' private keys.
+    if (::chmod(home_.path().c_str(), 0700) != 0)
       return fail(base::Error::from_errno(errno, "Failed to restrict access to " + home_.path()));
     if (!lock) return runtime ? join_running_cluster() : fail(lock.error());
     TRY(write_default_manifest(home_, plan_));

@@ -147,7 +147,7 @@ Task<Result<Answer>> create_verb(Asked asked, TopicRequest request) {
           Errc::kAlreadyExists,
           fmt::format("topic '{}' already exists.\n"
                       "Run {} to inspect it, or add --if-not-exists to ignore this error.",
-                      name, command_line("topics describe " + name)));
+                      name, command_line("topics describe", name)));
     } else if (!is_new) {
       answer.failures.push_back(is_new.error().context("topic " + name));
     } else if (!*is_new) {

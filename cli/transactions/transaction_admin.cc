@@ -7,6 +7,7 @@
 #include "cli/client/kafka_tool.h"
 #include "cli/framework/output.h"
 #include "cli/framework/time_text.h"
+#include "cli/transactions/coordinator_sight.h"
 #include "cli/transactions/transaction_holders.h"
 #include "cli/transactions/transaction_state.h"
 #include "kafka/error_codes.h"
@@ -110,6 +111,13 @@ Task<Result<>> find_hanging(AdminClient& admin, TransactionRequest request, std:
   for (const OpenTransaction& one : open->found) producer_ids.insert(one.producer.producer_id);
   const auto known = co_await coordinated(admin, std::move(producer_ids));
   if (!known) co_return fail(known.error().context(kFailure));
+  const auto is_unlisted = [&known](const OpenTransaction& one) {
+    return !known->contains(one.producer.producer_id);
+  };
+  if (std::ranges::any_of(open->found, is_unlisted)) {
+    if (const auto why = co_await why_transactions_may_be_hidden(admin))
+      co_return fail(Errc::kConflict, fmt::format("{}, because {}", kFailure, *why));
+  }
   std::vector<std::vector<std::string>> rows = {{"Topic", "Partition", "ProducerId", "ProducerEpoch",
                                                  "CoordinatorEpoch", "StartOffset", "LastTimestamp",
                                                  "Duration(min)"}};
@@ -131,9 +139,33 @@ Task<Result<>> find_hanging(AdminClient& admin, TransactionRequest request, std:
   co_return Result<>{};
 }
 
-// Says whose transaction it is that starts at the offset. One that its coordinator will end is refused: its
-// producer would be told that all is committed, and these records would be gone.
-Task<Result<>> find_producer(AdminClient& admin, TransactionRequest& request) {
+// If a transaction that its coordinator will commit is aborted in one partition, its producer is told that
+// all is committed, and these records are gone.
+Task<Result<>> check_is_hanging(AdminClient& admin, OpenTransaction open) {
+  const std::int64_t producer_id = open.producer.producer_id;
+  const std::string subject = fmt::format("transaction at offset {} of {}",
+                                          open.producer.current_txn_start_offset, open.where.to_string());
+  const auto known = co_await coordinated(admin, {producer_id});
+  if (!known) co_return fail(known.error().context("Failed to look up the transaction at its coordinator"));
+  if (is_coordinated(*known, open)) {
+    co_return fail(
+        Errc::kConflict,
+        fmt::format("The {} is not hanging: its coordinator still tracks it under transactional ID "
+                    "`{}`. If you abort it in only this partition, it could later commit without "
+                    "these records. Use forceTerminateTransaction to abort the whole transaction.",
+                    subject, known->at(producer_id).transactional_id));
+  }
+  if (known->contains(producer_id)) co_return Result<>{};
+  const auto why = co_await why_transactions_may_be_hidden(admin);
+  if (!why) co_return Result<>{};
+  co_return fail(
+      Errc::kConflict,
+      fmt::format("Refusing to abort the {}: it may still commit, because {}\nRepeat the command as "
+                  "a user who may describe the cluster, all topics and all transactional IDs.",
+                  subject, *why));
+}
+
+Task<Result<>> abort(AdminClient& admin, TransactionRequest request) {
   const TopicPartition where{request.topic, *request.partition};
   const auto producers = co_await describe_producers(admin, where, {});
   if (!producers) {
@@ -141,35 +173,20 @@ Task<Result<>> find_producer(AdminClient& admin, TransactionRequest& request) {
         producers.error().context("Failed to validate producer state for partition " + where.to_string()));
   }
   const auto found =
-      std::ranges::find(*producers, *request.start_offset, &ActiveProducer::current_txn_start_offset);
-  if (found == producers->end()) {
+      request.start_offset
+          ? std::ranges::find(*producers, *request.start_offset, &ActiveProducer::current_txn_start_offset)
+          : std::ranges::find(*producers, request.producer_id, &ActiveProducer::producer_id);
+  if (found == producers->end() && request.start_offset) {
     co_return fail(Errc::kNotFound,
-                   fmt::format("Could not find any open transactions starting at offset {} on "
-                               "partition {}",
+                   fmt::format("Could not find any open transactions starting at offset {} on partition {}",
                                *request.start_offset, where.to_string()));
   }
-  const auto known = co_await coordinated(admin, {found->producer_id});
-  if (!known) co_return fail(known.error().context("Failed to look up the transaction at its coordinator"));
-  if (is_coordinated(*known, {where, *found})) {
-    const std::string& id = known->at(found->producer_id).transactional_id;
-    co_return fail(
-        Errc::kConflict,
-        fmt::format(
-            "The transaction at offset {} of {} is not hanging: its coordinator still tracks it under "
-            "transactional ID `{}`. If you abort it in only this partition, it could later commit without "
-            "these records. Use forceTerminateTransaction to abort the whole transaction.",
-            *request.start_offset, where.to_string(), id));
-  }
-  request.producer_id = found->producer_id;
-  request.producer_epoch = static_cast<std::int16_t>(found->producer_epoch);
-  request.coordinator_epoch = std::max(found->coordinator_epoch, 0);
-  co_return Result<>{};
-}
-
-Task<Result<>> abort(AdminClient& admin, TransactionRequest request) {
+  if (found != producers->end() && found->current_txn_start_offset >= 0)
+    CO_TRY(co_await check_is_hanging(admin, {where, *found}));
   if (request.start_offset) {
-    const auto found = co_await find_producer(admin, request);
-    if (!found) co_return fail(found.error());
+    request.producer_id = found->producer_id;
+    request.producer_epoch = static_cast<std::int16_t>(found->producer_epoch);
+    request.coordinator_epoch = std::max(found->coordinator_epoch, 0);
   }
   kafka::WriteTxnMarkersRequest message;
   auto& marker = message.markers.emplace_back();

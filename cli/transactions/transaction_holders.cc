@@ -8,6 +8,7 @@
 #include "cli/framework/columns.h"
 #include "cli/framework/command.h"
 #include "cli/groups/reset_plan.h"
+#include "cli/transactions/coordinator_sight.h"
 #include "cli/view/group_state.h"
 #include "operator/doctor/rules/words.h"
 #include "operator/kube/object/rfc3339.h"
@@ -27,6 +28,7 @@ constexpr std::string_view kOngoing = "Ongoing";
 constexpr std::string_view kHanging = "Hanging";
 
 std::string_view state_of(const Holder& holder) {
+  if (holder.why_unknown) return "Unknown";
   return holder.transaction ? std::string_view(holder.transaction->state) : kHanging;
 }
 
@@ -36,6 +38,12 @@ std::string topics_tool() {
 }
 
 std::string advice_on(const Holder& holder, const std::string& connection) {
+  if (holder.why_unknown) {
+    return fmt::format(
+        "Unknown: no coordinator lists this transaction, but it may still commit, because {}\n"
+        "Repeat the command as a user who may describe the cluster, all topics and all transactional IDs.\n",
+        *holder.why_unknown);
+  }
   if (!holder.transaction) {
     return fmt::format(
         "Hanging: no coordinator tracks this transaction, so it will never complete. To abort it and discard "
@@ -90,15 +98,22 @@ Task<Result<>> count_waiting(AdminClient& admin, std::vector<Holder>& holders) {
 
 }  // namespace
 
-Task<Result<Holders>> find_holders(AdminClient& admin, std::int64_t longer_than_ms, std::int64_t now_ms) {
+Task<Result<Holders>> find_holders(AdminClient& admin, std::int64_t longer_than_ms, std::int64_t now_ms,
+                                   bool may_describe_cluster) {
   auto open = co_await open_transactions(admin, {});
   if (!open) co_return fail(open.error());
   const auto others = std::ranges::unique(open->found, {}, &OpenTransaction::where);
   open->found.erase(others.begin(), others.end());
   std::set<std::int64_t> producer_ids;
   for (const OpenTransaction& one : open->found) producer_ids.insert(one.producer.producer_id);
-  const auto known = co_await coordinated(admin, std::move(producer_ids));
+  const auto known = co_await coordinated(admin, producer_ids);
   if (!known) co_return fail(known.error());
+  std::optional<std::string> why_hidden;
+  if (!may_describe_cluster) {
+    why_hidden = "this user may not describe the cluster.";
+  } else if (known->size() < producer_ids.size()) {
+    why_hidden = co_await why_transactions_may_be_hidden(admin);
+  }
 
   Holders holders{{}, open->unanswered, 0};
   for (const OpenTransaction& one : open->found) {
@@ -111,14 +126,15 @@ Task<Result<Holders>> find_holders(AdminClient& admin, std::int64_t longer_than_
     if (is_coordinated(*known, one)) {
       holder.transaction = known->at(one.producer.producer_id);
       holder.since_ms = holder.transaction->started_ms;
-      if (now_ms - holder.since_ms <= longer_than_ms) {
-        ++holders.younger;
-        continue;
-      }
     } else {
       const auto hangs = co_await is_open(admin, one);
       if (!hangs) co_return fail(hangs.error());
       if (!*hangs) continue;
+      if (!known->contains(holder.producer_id)) holder.why_unknown = why_hidden;
+    }
+    if (holder.transaction && now_ms - holder.since_ms <= longer_than_ms) {
+      ++holders.younger;
+      continue;
     }
     holders.found.push_back(std::move(holder));
   }

@@ -23,6 +23,9 @@ inline constexpr std::size_t kChainCertificatesMax = 100;
 // and openssl its -iter three times. Both encrypt all certificates together.
 inline constexpr std::int64_t kStoreIterationsMax = 30'000'000;
 
+// In a PKCS12 file, Java takes this attribute to mark a trusted certificate.
+inline constexpr const char* kJavaTrustedUsageOid = "2.16.840.1.113894.746875.1.1";
+
 struct KeyEntry {
   std::string alias;
   PrivateKey key;

@@ -37,6 +37,29 @@ std::string friendly_name(PKCS12_SAFEBAG* bag) {
   return copy;
 }
 
+// A key and its certificate are paired by these attributes.
+struct BagName {
+  std::string key_id;
+  std::string alias;
+
+  explicit BagName(PKCS12_SAFEBAG* bag) : key_id(local_key_id(bag)), alias(friendly_name(bag)) {}
+  bool pairs_with(const BagName& key) const {
+    return key.key_id.empty() ? !alias.empty() && alias == key.alias : key_id == key.key_id;
+  }
+};
+
+// keytool gives this attribute to the certificates that it imports as trusted.
+bool is_marked_trusted(const PKCS12_SAFEBAG* bag) {
+  const std::unique_ptr<ASN1_OBJECT, FreeWith<ASN1_OBJECT_free>> usage(OBJ_txt2obj(kJavaTrustedUsageOid, 1));
+  return X509at_get_attr_by_OBJ(PKCS12_SAFEBAG_get0_attrs(bag), usage.get(), -1) >= 0;
+}
+
+struct CertificateBag {
+  Certificate certificate;
+  BagName name;
+  bool is_marked = false;
+};
+
 // Each part of a file is charged before its key is derived.
 class IterationBudget {
  public:
@@ -101,33 +124,47 @@ class Pkcs12Reader {
   }
 
   base::Result<KeyStore> finish() {
-    if (has_skipped_ && store_.trusted.empty())
+    if (has_skipped_ && certificates_.empty())
       return fail(Errc::kInvalidArgument, "the certificates are encrypted; set the store password");
-    for (std::size_t i = 0; i < store_.keys.size(); ++i) link_chain(store_.keys[i], key_ids_[i]);
+    for (std::size_t i = 0; i < store_.keys.size(); ++i) link_chain(store_.keys[i], key_names_[i].key_id);
+    choose_trusted();
     return std::move(store_);
   }
 
  private:
+  // Java trusts the marked certificates and each key's own, but not the CAs in a key's chain. It would trust
+  // nothing in a file with neither, as from `openssl pkcs12 -nokeys`, whose only use is as a trust store.
+  void choose_trusted() {
+    const bool is_plain_list = key_names_.empty() && !has_skipped_ &&
+                               std::ranges::none_of(certificates_, &CertificateBag::is_marked);
+    for (CertificateBag& bag : certificates_) {
+      const auto is_its_key = [&bag](const BagName& key) { return bag.name.pairs_with(key); };
+      if (is_plain_list || bag.is_marked || std::ranges::any_of(key_names_, is_its_key))
+        store_.trusted.push_back(std::move(bag.certificate));
+    }
+  }
+
   // OpenSSL's ASN.1 decoder bounds the nesting.
   base::Result<> add_bags(const STACK_OF(PKCS12_SAFEBAG) * bags) {
     for (int i = 0; i < sk_PKCS12_SAFEBAG_num(bags); ++i) {
       PKCS12_SAFEBAG* bag = sk_PKCS12_SAFEBAG_value(bags, i);
       const int type = PKCS12_SAFEBAG_get_nid(bag);
       if (type == NID_safeContentsBag) TRY(add_bags(PKCS12_SAFEBAG_get0_safes(bag)));
-      if ((type == NID_keyBag || type == NID_pkcs8ShroudedKeyBag) && passwords_.key) TRY(add_key(bag));
+      if (type == NID_keyBag || type == NID_pkcs8ShroudedKeyBag) TRY(add_key(bag));
       if (type != NID_certBag || PKCS12_SAFEBAG_get_bag_nid(bag) != NID_x509Certificate) continue;
-      if (!store_.trusted.emplace_back(PKCS12_SAFEBAG_get1_cert(bag)))
-        return fail(Errc::kInvalidArgument, "a certificate is corrupt");
-      certificate_ids_.push_back(local_key_id(bag));
+      Certificate certificate(PKCS12_SAFEBAG_get1_cert(bag));
+      if (!certificate) return fail(Errc::kInvalidArgument, "a certificate is corrupt");
+      certificates_.push_back({std::move(certificate), BagName(bag), is_marked_trusted(bag)});
     }
     return {};
   }
 
   base::Result<> add_key(PKCS12_SAFEBAG* bag) {
-    if (store_.keys.size() == kStoreKeysMax)
+    if (key_names_.size() == kStoreKeysMax)
       return fail(Errc::kInvalidArgument,
                   fmt::format("the store has more than {} private keys", kStoreKeysMax));
-    std::string alias = friendly_name(bag);
+    std::string alias = key_names_.emplace_back(bag).alias;
+    if (!passwords_.key) return {};
     if (alias.empty()) alias = std::to_string(store_.keys.size() + 1);
     const X509_SIG* encrypted = PKCS12_SAFEBAG_get0_pkcs8(bag);
     if (encrypted != nullptr) {
@@ -139,36 +176,36 @@ class Pkcs12Reader {
                                     : decrypt_private_key(*encrypted, *passwords_.key);
     if (!key) return fail(key.error().context(fmt::format("alias \"{}\"", alias)));
     store_.keys.push_back({std::move(alias), std::move(*key), {}});
-    key_ids_.push_back(local_key_id(bag));
     return {};
   }
 
   // The file does not record chains, so they are rebuilt from the issuers of all its certificates.
   void link_chain(KeyEntry& entry, const std::string& key_id) const {
     X509* next = nullptr;
-    for (std::size_t i = 0; i < store_.trusted.size(); ++i) {
-      X509* candidate = store_.trusted[i].get();
-      const bool is_better = next == nullptr || (!key_id.empty() && certificate_ids_[i] == key_id);
+    for (const CertificateBag& bag : certificates_) {
+      X509* candidate = bag.certificate.get();
+      const bool is_better = next == nullptr || (!key_id.empty() && bag.name.key_id == key_id);
       if (is_better && X509_check_private_key(candidate, entry.key.get()) == 1) next = candidate;
     }
     while (next != nullptr && entry.chain.size() < kChainCertificatesMax) {
       entry.chain.push_back(share_certificate(next));
       if (X509_self_signed(next, 0) == 1) break;
-      const auto issuer = std::ranges::find_if(store_.trusted, [&](const Certificate& candidate) {
+      const auto issuer = std::ranges::find_if(certificates_, [&](const CertificateBag& bag) {
+        const Certificate& candidate = bag.certificate;
         return X509_check_issued(candidate.get(), next) == X509_V_OK &&
                std::ranges::none_of(entry.chain, [&](const Certificate& used) {
                  return X509_cmp(used.get(), candidate.get()) == 0;
                });
       });
-      next = issuer == store_.trusted.end() ? nullptr : issuer->get();
+      next = issuer == certificates_.end() ? nullptr : issuer->certificate.get();
     }
   }
 
   const StorePasswords& passwords_;
   IterationBudget& budget_;
   KeyStore store_;
-  std::vector<std::string> key_ids_;          // These are parallel to store_.keys.
-  std::vector<std::string> certificate_ids_;  // These are parallel to store_.trusted.
+  std::vector<BagName> key_names_;  // With a key password, these are parallel to store_.keys.
+  std::vector<CertificateBag> certificates_;
   bool has_skipped_ = false;
 };
 

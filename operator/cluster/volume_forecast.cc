@@ -25,9 +25,6 @@ constexpr double kStepFactorMin = 1.25;
 // A file system has at least this share of its volume's size.
 constexpr double kFileSystemShareMin = 0.9;
 constexpr double kSharedFileSystemFactor = 1.25;
-// A broker starts to refuse writes when only this margin is free (ADR 0053).
-constexpr double kMarginShare = 0.05;
-constexpr double kMarginBytesMax = 10 * kGibibyte;
 
 // A forecast appears within the first time, and disappears beyond the second.
 constexpr std::int64_t kForecastShownMs = 7 * 24 * 3'600'000LL;
@@ -106,7 +103,7 @@ std::optional<double> decide_growth(const VolumeUsage& usage, double volume_byte
 }
 
 std::optional<double> seconds_until_full(const VolumeUsage& usage, double total_bytes) {
-  const double full_bytes = total_bytes - std::min(total_bytes * kMarginShare, kMarginBytesMax);
+  const double full_bytes = total_bytes - refusal_margin_bytes(total_bytes);
   if (usage.used_in(kForecastHorizonSeconds) < full_bytes) return std::nullopt;
   double early = 0;
   double late = kForecastHorizonSeconds;

@@ -4,6 +4,7 @@
 // Threads: values and pure functions. Sizes are doubles, so that no projection overflows.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -13,6 +14,11 @@
 #include "operator/resources/cluster/disk_forecast.h"
 
 namespace penstock::reconcile {
+
+// A broker starts to refuse writes when only this much of its file system is free (ADR 0053).
+inline double refusal_margin_bytes(double total_bytes) {
+  return std::min(0.05 * total_bytes, 10.0 * (1 << 30));
+}
 
 // This is what retention leaves of one replica on a broker's disk.
 struct LocalRetention {

@@ -280,15 +280,10 @@ class MergedKubeconfig {
     if (!ns.empty()) credentials.default_namespace = ns;
     TRY_ASSIGN(const Section cluster, follow(context, "cluster", clusters_));
     TRY(read_cluster(cluster, proxies, credentials));
-    // kubectl uses plain HTTP for a server without a scheme, and sends it no credentials.
-    if (!cluster.text("server").value_or("").contains("://") || !context.has_content("user"))
-      return credentials;
-    // A proxy could read the credentials of a plain HTTP request, and kubectl sends none.
-    if (credentials.proxy && !credentials.server.starts_with("https")) return credentials;
-    // kubectl does not need the user's entry for a plain HTTP server, such as that of `kubectl proxy`.
-    const auto user = follow(context, "user", users_);
-    if (!user && credentials.server.starts_with("https")) return fail(user.error());
-    if (user) TRY(read_user(*user, cluster, credentials));
+    // As in kubectl, a plain HTTP server gets no credentials, because anything on the way could read them.
+    if (!credentials.server.starts_with("https") || !context.has_content("user")) return credentials;
+    TRY_ASSIGN(const Section user, follow(context, "user", users_));
+    TRY(read_user(user, cluster, credentials));
     return credentials;
   }
 

@@ -15,6 +15,7 @@
 #include "base/aio/sleep.h"
 #include "base/log.h"
 #include "base/net/host_check.h"
+#include "base/net/local_peer.h"
 
 namespace penstock::local {
 
@@ -68,7 +69,7 @@ struct HttpServer::Impl {
   aio::Task<> serve(tcp::socket socket);
   aio::Task<> serve_requests(tcp::socket& socket);
   aio::Task<> stream(tcp::socket& socket, WatchRequest request);
-  ApiReply answer(const Parser& parser);
+  ApiReply answer(const Parser& parser, const base::Result<>& owned);
 };
 
 HttpServer::HttpServer(aio::AsioReactor& reactor, Api& api, Store& store)
@@ -131,6 +132,7 @@ aio::Task<> HttpServer::Impl::serve(tcp::socket socket) {
 aio::Task<> HttpServer::Impl::serve_requests(tcp::socket& socket) {
   // The limit on headers does not cover fields behind a body, and one of 64 KiB makes the parser throw.
   boost::beast::flat_buffer buffer(kHeaderBytesMax * 3 / 2);
+  const base::Result<> owned = net::check_peer_is_owner(net::ends_of_socket(socket.native_handle()));
   while (!is_stopping) {
     Parser parser;
     parser.body_limit(kBodyBytesMax);
@@ -148,7 +150,7 @@ aio::Task<> HttpServer::Impl::serve_requests(tcp::socket& socket) {
       (void)co_await write_response(socket, too_large);
     }
     if (code) co_return;
-    ApiReply reply = answer(parser);
+    ApiReply reply = answer(parser, owned);
     if (reply.watch) {
       co_await stream(socket, std::move(*reply.watch));
       co_return;
@@ -158,7 +160,7 @@ aio::Task<> HttpServer::Impl::serve_requests(tcp::socket& socket) {
     for (const std::string& warning : reply.warnings)
       response.insert(http::field::warning, "299 - \"" + warning + "\"");
     response.set(http::field::cache_control, "no-cache, private");
-    response.keep_alive(parser.get().keep_alive());
+    response.keep_alive(owned && parser.get().keep_alive());
     response.body() = std::move(reply.body);
     response.prepare_payload();
     const error_code written = co_await write_response(socket, response);
@@ -166,7 +168,7 @@ aio::Task<> HttpServer::Impl::serve_requests(tcp::socket& socket) {
   }
 }
 
-ApiReply HttpServer::Impl::answer(const Parser& parser) {
+ApiReply HttpServer::Impl::answer(const Parser& parser, const base::Result<>& owned) {
   const auto& message = parser.get();
   ApiRequest request;
   base::Result<> parsed = parse_target(text(message.target()), request);
@@ -176,6 +178,7 @@ ApiReply HttpServer::Impl::answer(const Parser& parser) {
     parsed = base::fail(base::Errc::kPermissionDenied,
                         "penstock-local rejects requests from web pages and requests whose Host header is "
                         "not a loopback address");
+  if (!owned) parsed = base::fail(owned.error().context("this local cluster belongs to another user"));
   if (!parsed) {
     ApiReply reply;
     reply.status = http_status_of(parsed.error().code());

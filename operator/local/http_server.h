@@ -1,8 +1,8 @@
 // Serves an Api over HTTP/1.1 on a loopback address, watches as chunked streams.
 //
 // Bounded: kConnectionsMax connections, kBodyBytesMax of a body, kHeaderBytesMax of headers, kIdle between
-// requests. There is no login: whoever may open a loopback socket is trusted. Web pages are not, so requests
-// with an Origin header, or with a Host that is not a loopback name, are refused.
+// requests. Only this process's user and root may connect. Their web pages are not trusted, so requests with
+// an Origin header, or with a Host that is not a loopback name, are refused.
 //
 // Threads: one reactor.
 // Lifetime: stop() before destruction.

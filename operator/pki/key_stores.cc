@@ -7,14 +7,13 @@
 #include <memory>
 
 #include "kafka/tls/key_material.h"
+#include "kafka/tls/key_store.h"
 
 namespace penstock::pki {
 namespace {
 
 using Pkcs12 = std::unique_ptr<PKCS12, kafka::FreeWith<PKCS12_free>>;
 
-// Java trusts only the certificates that have this attribute.
-constexpr const char* kJavaTrustedUsageOid = "2.16.840.1.113894.746875.1.1";
 constexpr int kStoreCipher = NID_aes_256_cbc;
 constexpr int kStoreIterations = 2048;
 
@@ -45,7 +44,7 @@ Pkcs12 make_trust_store(const kafka::KeyMaterial& material, const std::string& p
     PKCS12_SAFEBAG* bag = PKCS12_add_cert(&bags, material.certificates[i].get());
     const std::string alias = i == 0 ? "ca.crt" : "ca-" + std::to_string(i) + ".crt";
     is_ok = bag != nullptr && PKCS12_add_friendlyname_asc(bag, alias.c_str(), -1) == 1 &&
-            PKCS12_add1_attr_by_txt(bag, kJavaTrustedUsageOid, V_ASN1_OBJECT, any_usage, -1) == 1;
+            PKCS12_add1_attr_by_txt(bag, kafka::kJavaTrustedUsageOid, V_ASN1_OBJECT, any_usage, -1) == 1;
   }
   // The certificates are public, so they are not encrypted.
   Pkcs12 store(is_ok && PKCS12_add_safe(&safes, bags, -1, 0, nullptr) == 1 ? PKCS12_add_safes(safes, 0)

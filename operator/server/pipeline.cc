@@ -184,6 +184,7 @@ constexpr auto kUserPipeline = std::to_array<StepRow<UserContext>>({
     // The rest is not for External users.
     {"listener", choose_listener},
     {"secret", find_user_secret},
+    {"enforced ACLs", withhold_first_credentials},
     {"revoked credentials", read_revocations},
     {"password", reconcile_password},
     {"certificate", reconcile_user_certificate},

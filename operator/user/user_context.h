@@ -84,6 +84,7 @@ StepResult reconcile_acls(UserContext& context);
 StepResult reconcile_quotas(UserContext& context);
 StepResult choose_listener(UserContext& context);
 StepResult find_user_secret(UserContext& context);
+StepResult withhold_first_credentials(UserContext& context);
 StepResult read_revocations(UserContext& context);
 StepResult reconcile_password(UserContext& context);
 StepResult reconcile_user_certificate(UserContext& context);

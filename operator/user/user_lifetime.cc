@@ -18,6 +18,18 @@ using resources::has_principal;
 // Nothing tells this resource that the other one is gone, or that a pod is new.
 constexpr auto kUserRetry = base::seconds(5);
 
+StepOutcome wait_until_acls_are_enforced(const UserContext& context) {
+  const auto& cluster = context.cluster_ref;
+  for (const Json* pod : broker_pods(context.deps, cluster.ns, cluster.name)) {
+    if (resources::runs_authorizer(*pod)) continue;
+    return StepOutcome::stop()
+        .again_in(kUserRetry)
+        .with(waiting("ClusterNotReady",
+                      "Waiting for all brokers of KafkaCluster " + cluster.name + " to enforce ACLs"));
+  }
+  return StepOutcome::go_on();
+}
+
 // Another resource that has the principal; empty for none. Of two that both say so, as after a restore, the
 // older one, so that a restored copy never takes the principal from its original.
 std::string holder_of(const UserContext& context) {
@@ -157,16 +169,20 @@ StepResult reach_user_cluster(UserContext& context) {
 
 // A broker from before spec.authorization would let another namespace do everything.
 StepResult wait_for_authorizer(UserContext& context) {
-  const auto& cluster = context.cluster_ref;
-  if (context.user.meta.ns == cluster.ns || has_principal(*context.object)) co_return StepOutcome::go_on();
-  for (const Json* pod : broker_pods(context.deps, cluster.ns, cluster.name)) {
-    if (resources::runs_authorizer(*pod)) continue;
-    co_return StepOutcome::stop()
-        .again_in(kUserRetry)
-        .with(waiting("ClusterNotReady",
-                      "Waiting for all brokers of KafkaCluster " + cluster.name + " to enforce ACLs"));
-  }
-  co_return StepOutcome::go_on();
+  if (context.user.meta.ns == context.cluster_ref.ns || has_principal(*context.object))
+    co_return StepOutcome::go_on();
+  co_return wait_until_acls_are_enforced(context);
+}
+
+// A user that has had credentials can still replace them, so that its clients keep working and a leaked
+// credential can be revoked.
+StepResult withhold_first_credentials(UserContext& context) {
+  if (context.user.acls.empty() || context.secret ||
+      !kube::text_at(*context.object, "/status/binding/name").empty())
+    co_return StepOutcome::go_on();
+  // reconcile_acls() has reported this.
+  if (!resources::has_authorization(context.cluster())) co_return StepOutcome::stop();
+  co_return wait_until_acls_are_enforced(context);
 }
 
 StepResult hold_user(UserContext& context) {

@@ -41,6 +41,10 @@ aio::Task<Result<std::string>> given_password(const UserContext& context) {
     co_return base::fail(Errc::kInvalidArgument,
                          "Secret " + user.password_secret +
                              " is managed by the operator and cannot be used as a password source");
+  if (kube::label_of(secret, resources::kPasswordSourceLabel) != "true")
+    co_return base::fail(Errc::kInvalidArgument, "Secret " + user.password_secret + " needs the label " +
+                                                     resources::kPasswordSourceLabel +
+                                                     "=true, which allows KafkaUsers to use it");
   std::string password = pki::entry_of(secret, user.password_key);
   if (user.password_index) {
     const auto items = base::split(password, ',');

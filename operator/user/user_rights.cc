@@ -121,7 +121,8 @@ StepResult reconcile_acls(UserContext& context) {
   co_return std::move(outcome).with(
       blocked("NoAuthorization", "spec.authorization.acls are not enforced: KafkaCluster " +
                                      context.cluster_ref.key() +
-                                     " has no spec.authorization, so every user has full access"));
+                                     " has no spec.authorization, so every user has full access. A new user "
+                                     "with ACLs gets no credentials until you add it"));
 }
 
 StepResult reconcile_quotas(UserContext& context) {

@@ -55,14 +55,19 @@ class NetworkPolicyTest(NamespaceTest):
         self.expect_open(Client(self.namespace, "demo-1"), BROKER_PORTS)
         self.expect_open(neighbor, {PLAIN, SECURE})
         self.expect_open(outsider, {SECURE})
-        self.expect_open(prometheus, {SECURE, METRICS})
-        self.expect_open(start_client(self, self.other, "collector", {"penstock.dev/collects-metrics": "true"}), {SECURE, METRICS})
+        self.expect_open(prometheus, {SECURE})
+        self.expect_open(start_client(self, self.other, "collector", {"penstock.dev/collects-metrics": "true"}), {SECURE})
+        self.expect_open(start_client(self, self.namespace, "collector", {"penstock.dev/collects-metrics": "true"}),
+                         {PLAIN, SECURE, METRICS})
         self.expect_open(start_client(self, self.other, "namesake", {"penstock.dev/cluster": "demo"}), {SECURE})
         self.expect_open(start_client(self, OPERATOR_NAMESPACE, self.namespace), {SECURE, REPLICATION, METRICS, ADMIN})
         self.assertEqual(outsider.reachable(self.bootstrap, {PLAIN, SECURE}), {SECURE})
         host = self.get("pod", "demo-0")["status"]["podIP"]
+        self.kubectl("label", "namespace", self.other, "penstock.dev/collects-metrics=true")
+        self.expect_open(prometheus, {SECURE, METRICS})
         scrape = prometheus.run(f"nc -w 30 {host} {METRICS}", stdin="GET /metrics HTTP/1.1\r\nHost: broker\r\nConnection: close\r\n\r\n")
         self.assertIn("\npenstock_", scrape)
+        self.kubectl("label", "namespace", self.other, "penstock.dev/collects-metrics-")
 
         self.produce_from(neighbor, 0)
         before = self.uids()

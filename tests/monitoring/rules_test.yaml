@@ -176,6 +176,16 @@ tests:
   - {eval_time: 30m, expr: &CompactionFails 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockCompactionFails",alertstate="firing"})'}
   - {eval_time: 31m, expr: *CompactionFails, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",pod="a-0"}', value: 1}]}
   - {eval_time: 38m, expr: *CompactionFails}
+- name: PenstockRetentionHeld; also across a change of the leader
+  interval: 5m
+  input_series:
+  - {series: 'penstock_retention_held{namespace="n",penstock_cluster="a",pod="a-0",topic="t"}', values: 1x100 stale}
+  - {series: 'penstock_retention_held{namespace="n",penstock_cluster="a",pod="a-1",topic="t"}', values: _x101 1x200 stale}
+  - {series: 'penstock_retention_held{namespace="n",penstock_cluster="a",pod="a-1",topic="released"}', values: 1x200 stale}
+  promql_expr_test:
+  - {eval_time: 23h, expr: &RetentionHeld 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockRetentionHeld",alertstate="firing"})'}
+  - {eval_time: 24h5m, expr: *RetentionHeld, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",topic="t"}', value: 1}]}
+  - {eval_time: 26h, expr: *RetentionHeld}
 - name: PenstockProduceSlow; not for one in 1000, nor for long polls
   interval: 1m
   input_series:

@@ -106,6 +106,7 @@ class ContainerTest(unittest.TestCase):
         self.check_records("penstock-test_kafka-2_1", "kafka-0:9092")
         described = run([BIN / "kafka-topics.sh", "--bootstrap-server", "127.0.0.1:9092", "--describe", "--topic", "kept"])
         self.assertIn("ReplicationFactor: 3", described.stdout)
+        self.assertIn("min.insync.replicas=2", described.stdout)
 
 
 class DebTest(ContainerTest):

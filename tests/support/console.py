@@ -17,12 +17,12 @@ HANGS_ALLOWED = {"transaction.partition.verification.enable": "false"}
 
 
 class Console:
-    def __init__(self, bootstrap, nodes, *options, tls=None):
+    def __init__(self, bootstrap, nodes, *options, tls=None, stderr=None):
         """`nodes`: brokers by their ids, for their metrics. `tls`: an SSLContext, for one that speaks HTTPS."""
         self.tls = tls
         metrics = [f"--metrics={number}=127.0.0.1:{node.admin_port}" for number, node in nodes.items()]
         self.process = subprocess.Popen([BIN / "penstock", "console", "--listen", "127.0.0.1:0", "--bootstrap-server", bootstrap,
-                                         *metrics, *options], stdout=subprocess.PIPE, text=True)
+                                         *metrics, *options], stdout=subprocess.PIPE, stderr=stderr, text=True)
         self.url = self.process.stdout.readline().split()[-1]
 
     def stop(self):

@@ -33,6 +33,7 @@ RUNS_ALL = os.environ.get("PENSTOCK_TEST_ALL") == "1"
 EXPECTED_REASONS = (
     "a sanitizer's runtime wants to be loaded before everything else",
     "cutting the network needs root",
+    "acting as another user needs root",
     "this kernel takes no such wishes",  # Linux before 6.12 has no per-thread time slices.
     "SO_BUF_LOCK needs Linux 5.14",
     "this kubelet measures no disks",

@@ -64,6 +64,18 @@ def timed(command):
     return done, (1000 * (time.monotonic() - start), 1000 * (used() - used_before))
 
 
+def hides_failure(tool, arguments, output):
+    """Returns whether Kafka's tool, which has exited with 0, reports that it failed to change something. Ours then exits with 1."""
+    if tool == "kafka-delete-records":
+        return "\terror: " in output
+    if not tool.endswith("-groups") or {"--delete", "--delete-offsets", "--reset-offsets"}.isdisjoint(arguments):
+        return False
+    # The tests call a group that does not exist `absent`. Deleting it again is no failure.
+    if "--reset-offsets" not in arguments and "--group absent" in " ".join(arguments):
+        return False
+    return "Error: " in output
+
+
 class ToolComparison(unittest.TestCase):
     maxDiff = None
     roles = {1: "broker,controller", 2: "broker", 3: "broker"}
@@ -128,7 +140,8 @@ class ToolComparison(unittest.TestCase):
                 javas = self.javas.run(JAVAS[tool], *arguments)
             our_lines, javas_lines = (lines_of(re.sub(varying, "", done.stdout) if varying else done.stdout)
                                       for done in (ours, javas))
-            self.assertEqual((our_lines, ours.returncode), (javas_lines, javas.returncode), ours.stderr + javas.stderr[:2000])
+            status = javas.returncode or int(hides_failure(tool, arguments, javas.stdout))
+            self.assertEqual((our_lines, ours.returncode), (javas_lines, status), ours.stderr + javas.stderr[:2000])
             complaints = [line for line in without_classes(javas.stderr).splitlines() if not line.startswith("[")]  # Logs.
             if said or (ours.returncode != 0 and complaints):
                 # The group tools report a failure on stdout, and Java's repeat it in a stack trace.

@@ -49,10 +49,16 @@ aio::Task<std::optional<net::HttpReply>> AdminAccess::check(const net::HttpReque
                                 "penstock.admin.listener to a loopback address");
     }
     // A website whose name resolves to this machine sends no Origin with a GET, but it does send that name.
-    if (request.host.empty() || net::is_loopback_host(request.host)) co_return std::nullopt;
-    co_return net::json_error(403,
-                              "The Host header must be localhost or a loopback address, because "
-                              "penstock.admin.token.file is not set");
+    if (!request.host.empty() && !net::is_loopback_host(request.host)) {
+      co_return net::json_error(403,
+                                "The Host header must be localhost or a loopback address, because "
+                                "penstock.admin.token.file is not set");
+    }
+    const auto owned = co_await aio::run_blocking(
+        reactor_, [&request] { return net::check_peer_is_owner(request.connection); });
+    if (owned) co_return std::nullopt;
+    co_return net::json_error(403, "The broker has no admin token, so " + owned.error().what() +
+                                       ". Run the command as that user, or set penstock.admin.token.file");
   }
   if (!has_token(request) && !request.authorization.empty() && reactor_.now() >= may_reload_at_) {
     may_reload_at_ = reactor_.now() + base::seconds(1);

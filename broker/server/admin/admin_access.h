@@ -1,4 +1,5 @@
-// Decides which requests may use /v1: those with the token or, without a token file, those on loopback.
+// Decides which requests may use /v1: those with the token or, without a token file, those that the broker's
+// own user or root sends on loopback.
 //
 // Threads: one reactor.
 #pragma once

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/config_text.h"
 #include "base/net/json_reply.h"
 #include "base/percent_decode.h"
 #include "base/text.h"
@@ -26,6 +27,10 @@ base::Gauge restore_pending(
 const base::Family restore_unfinished(base::Family::kGauge, "penstock_restore_unfinished", "topic,backup",
                                       "1 for each of up to 100 topics whose restore has not completed. The "
                                       "leader of its first partition reports it.");
+const base::Family retention_held(
+    base::Family::kGauge, "penstock_retention_held", "topic",
+    "1 for each of up to 100 topics whose retention a completed restore has left "
+    "suspended. The leader of its first partition reports it.");
 const base::Family restore_gaps(
     base::Family::kGauge, "penstock_restore_gap", "backup,item,state",
     "1 for each item that is Missing or Unknown in the account of this broker's last restore, for a day.");
@@ -112,17 +117,25 @@ void BackupSubsystem::after_image(const metadata::MetadataImage& image) {
 }
 
 void BackupSubsystem::write_metrics(base::Exposition& out) const {
-  constexpr int kUnfinishedMax = 100;
+  constexpr int kTopicsMax = 100;
   constexpr std::int64_t kGapsShownMs = 86'400'000;
   if (!service_) return;
   const metadata::ImagePtr image = node().metadata->images().current();
-  int count = 0;
+  int unfinished = 0;
+  int held = 0;
   for (const std::string& name : image->configured_names(metadata::ResourceType::kTopic)) {
     const std::string owner = backup::topic_config(*image, name, kafka::kReadOnlyConfig);
-    if (!owner.starts_with(kafka::lifecycle::kRestoreOwnerPrefix)) continue;
+    const bool is_unfinished = owner.starts_with(kafka::lifecycle::kRestoreOwnerPrefix);
+    const std::string hold = backup::topic_config(*image, name, kafka::kRetentionHoldConfig);
+    if (!is_unfinished && base::parse_config_boolean(hold) != true) continue;
     const peers::TopicPtr topic = image->topic(name);
-    if (!topic || peers::leader_of(*topic, 0) != node().id() || ++count > kUnfinishedMax) continue;
-    out.add_count(restore_unfinished, 1, {name, base::split(owner, '/')[1]});
+    if (!topic || peers::leader_of(*topic, 0) != node().id()) continue;
+    if (++(is_unfinished ? unfinished : held) > kTopicsMax) continue;
+    if (is_unfinished) {
+      out.add_count(restore_unfinished, 1, {name, base::split(owner, '/')[1]});
+    } else {
+      out.add_count(retention_held, 1, {name});
+    }
   }
   const auto restore = service_->last_restore();
   if (node().control().wall_ms() - restore.end_ms > kGapsShownMs) return;

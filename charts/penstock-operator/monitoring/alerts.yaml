@@ -173,6 +173,14 @@ groups:
     annotations:
       summary: "The newest backup of {{ $labels.namespace }}/{{ $labels.penstock_cluster }} is {{ $value | humanizeDuration }} old."
       runbook: docs/runbooks/backup-too-old.md
+  - alert: PenstockRetentionHeld
+    # The series is absent for a moment when the topic's leader moves.
+    expr: max by (namespace, penstock_cluster, topic) (max_over_time(penstock_retention_held[10m])) > 0
+    for: 24h
+    labels: {severity: warning}
+    annotations:
+      summary: "Retention of topic {{ $labels.topic }} in {{ $labels.namespace }}/{{ $labels.penstock_cluster }} has been suspended for a day, so it keeps growing."
+      runbook: docs/runbooks/retention-held.md
   - alert: PenstockMirrorBehind
     # The lag in seconds also grows while the source is unreachable, and a stopped topic is a problem.
     expr: |

@@ -3,14 +3,15 @@ import {h, patch} from './dom.js';
 import {count, duration, number} from './format.js';
 import {Listing, heading, pill, state, topicLink} from './parts.js';
 
-export default function transactions(life, session) {
+export default function transactions(life) {
   const notes = h('.stack');
   const holders = new Listing({what: 'transactions', none: 'No transaction is hanging or has been open for more than 5 seconds.', columns: [
     {title: 'Partition', cell: (row) => [topicLink(row.topic), ` ${row.partition}`]},
     {title: 'Transaction', cell: (row) => row.transactionalId != null
       ? [h('span.name', row.transactionalId), h('small', `times out after ${duration(row.timeoutMs)}`)]
-      : [pill('bad', session.user ? 'Hanging, or hidden by ACLs' : 'Hanging'),
-        h('small', `No coordinator reports producer ${row.producerId}. To abort a hanging transaction, run:`), h('code', row.remedy)]},
+      : row.whyUnknown != null
+        ? [pill('warn', 'Unknown'), h('small', `No coordinator lists producer ${row.producerId}, but it may still commit, because ${row.whyUnknown}`)]
+        : [pill('bad', 'Hanging'), h('small', `No coordinator tracks producer ${row.producerId}. To abort its transaction, run:`), h('code', row.remedy)]},
     {title: 'Open for', kind: 'num', cell: (row) => duration(row.ageMs), sort: (row) => row.ageMs},
     {title: 'Records blocked', kind: 'num wide', cell: (row) => number(row.waiting), sort: (row) => row.waiting}]});
   const ids = new Listing({what: 'transactional IDs', none: 'No transactional IDs exist, or you are not authorized to describe them.', text: (row) => row.id, columns: [

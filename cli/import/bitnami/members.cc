@@ -98,6 +98,7 @@ void translate_users(const Release& release, Results& results) {
     results.add(user, resource);
   }
   if (index == 0) return;
+  users.report(Severity::kNote, kPasswordSourceReason, kPasswordSourceAction);
   if (release.changes_namespace()) {
     users.report(Severity::kWarning,
                  fmt::format("The users read their passwords from the Secret {}.", secret), kCopySecret);

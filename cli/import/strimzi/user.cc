@@ -50,6 +50,7 @@ void add_password(const Migration& migration, Source& user, bool is_moved, Json&
   }
   for (const char* key : {"name", "key"})
     spec["authentication"]["passwordSecretRef"][key] = reference[key].required().text().value_or("");
+  reference["name"].report(Severity::kNote, kPasswordSourceReason, kPasswordSourceAction);
   reference["optional"].drop(Severity::kNote, "The Secret with the password is always required.", kNoAction);
   if (is_moved)
     reference["name"].report(Severity::kWarning, "The operator reads this Secret from the user's namespace.",

@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/cluster/cluster_context.h"
+#include "operator/cluster/volume_forecast.h"
 #include "operator/controller/logger.h"
 #include "operator/resources/desired/deleted_topic.h"
 #include "operator/topic/pending_deletion.h"
@@ -20,7 +21,9 @@ namespace {
 using base::Errc;
 using resources::DeletedTopic;
 
-constexpr std::int64_t kFullPercent = 80;
+// Topics give way when only this many of a broker's margins are free. The files of a deleted topic stay for a
+// minute, so the margin itself would be too late.
+constexpr double kMarginsFree = 2;
 // Of a volume: where all that is marked takes less, its end would change nothing. The volume may be full of
 // other things, such as a laptop's.
 constexpr std::int64_t kWorthPercent = 1;
@@ -56,7 +59,8 @@ std::vector<Mark> find_waiting(const ClusterContext& context) {
 }
 
 std::int64_t excess_of(const VolumeState& volume) {
-  return volume.total_bytes - volume.usable_bytes - volume.total_bytes / 100 * kFullPercent;
+  const double margin = refusal_margin_bytes(static_cast<double>(volume.total_bytes));
+  return static_cast<std::int64_t>(kMarginsFree * margin) - volume.usable_bytes;
 }
 
 // Which of the marked topics a full volume needs the room of.
@@ -150,7 +154,8 @@ StepResult make_room(ClusterContext& context) {
   co_return StepOutcome::go_on().again_in(kSoon).with(
       {Severity::kWarning, "TopicsGiveWay",
        "The volume of broker " + std::to_string(full->front().broker) + " is " + percent_used(full->front()) +
-           " full. To free disk space, these topics that are pending deletion are being deleted before "
+           " full. To keep it from refusing writes, these topics that are pending deletion are being deleted "
+           "before "
            "spec.undeleteWindow ends: " +
            names});
 }

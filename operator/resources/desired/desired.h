@@ -24,7 +24,7 @@ inline constexpr const char* kManagedByLabel = "app.kubernetes.io/managed-by";
 inline constexpr const char* kManagedByValue = "penstock-operator";
 inline constexpr const char* kComponentLabel = "app.kubernetes.io/component";
 inline constexpr const char* kProtectionLabel = "penstock.dev/deletion-protection";
-// On pods that may read the brokers' metrics.
+// This marks the namespaces, and the pods in the cluster's own, that may read the brokers' metrics.
 inline constexpr const char* kCollectorLabel = "penstock.dev/collects-metrics";
 inline constexpr const char* kVersionLabel = "app.kubernetes.io/version";
 inline constexpr const char* kHashAnnotation = "penstock.dev/desired-hash";

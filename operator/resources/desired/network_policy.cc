@@ -17,17 +17,16 @@ Json tcp(int first, int last) {
   return port;
 }
 
-// What collects metrics, by the label that it has from its own operator or chart, and whatever else is given
-// ours.
+// The metrics name topics, groups and users. A pod chooses its own labels, so those count only in the
+// cluster's namespace. Labeling a namespace takes an administrator.
 Json collectors() {
   const Json names = Json::array({"alloy", "opentelemetry-collector", "prometheus", "vmagent"});
   const Json by_name = {{"key", "app.kubernetes.io/name"}, {"operator", "In"}, {"values", names}};
-  const Json everywhere = Json::object();
+  const Json labeled = {{"matchLabels", {{kCollectorLabel, "true"}}}};
   return Json::array({
-      Json{{"namespaceSelector", everywhere},
-           {"podSelector", {{"matchExpressions", Json::array({by_name})}}}},
-      Json{{"namespaceSelector", everywhere},
-           {"podSelector", {{"matchLabels", {{kCollectorLabel, "true"}}}}}},
+      Json{{"namespaceSelector", labeled}},
+      Json{{"podSelector", {{"matchExpressions", Json::array({by_name})}}}},
+      Json{{"podSelector", labeled}},
   });
 }
 

@@ -16,6 +16,9 @@
 
 namespace penstock::resources {
 
+// Without this label, the author of a KafkaUser could copy a value of any Secret into the user's own.
+inline constexpr const char* kPasswordSourceLabel = "penstock.dev/password-source";
+
 struct KafkaUser {
   kube::ObjectMeta meta;
   ClusterRef cluster;

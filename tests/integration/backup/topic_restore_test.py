@@ -7,7 +7,7 @@ sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from backup_cluster import RESTORE_CLIENT, WAIT_SECONDS, BackupTest, admin, ck, gaps, numbered, results  # noqa: E402
 from kafka_wire import batch  # noqa: E402
 from odd_client import ERRORS  # noqa: E402
-from penstock import BIN, kcat, run, wait_until  # noqa: E402
+from penstock import BIN, kcat, metrics, run, wait_until  # noqa: E402
 
 
 def produce_error(site, topic, client="producer"):
@@ -112,7 +112,7 @@ class TopicRestoreTest(BackupTest):
         self.assertEqual(produce_error(site, "orders"), "NONE")
         self.assertNotIn("orders", run(unhealthy).stdout)
 
-    def test_records_that_the_configs_of_an_existing_topic_would_delete_are_reported(self):
+    def test_records_that_the_configs_of_an_existing_topic_would_delete_are_held(self):
         site = self.site("source", overrides={"log.retention.check.interval.ms": "20"})
         for topic in ("old", "mixed"):
             site.create(topic, configs={"retention.ms": "-1"})
@@ -123,10 +123,10 @@ class TopicRestoreTest(BackupTest):
         warnings = "\n".join(site.job("RestoreTopics", "nightly", topics="old:old-copy,mixed:mixed-copy")["warnings"])
         self.assertIn("old-copy existed, so it keeps configs that differ from the backup's: retention.ms=3600000 instead of -1", warnings)
         self.assertIn("Of the 3 offsets of mixed-copy, 2 are older", warnings)
-        self.assertIn("Every record of old-copy is older", warnings)
-        self.assertEqual(site.configs("mixed-copy"), {"retention.ms": "3600000"})
-        self.assertEqual(site.configs("old-copy"), {"retention.ms": "3600000", "penstock.retention.hold": "true"})
-        self.assertEqual(site.read("old-copy"), site.read("old"))
+        self.assertIn("Of the 2 offsets of old-copy, 2 are older", warnings)
+        for topic in ("old", "mixed"):
+            self.assertEqual(site.configs(f"{topic}-copy"), {"retention.ms": "3600000", "penstock.retention.hold": "true"})
+            self.assertEqual(site.read(f"{topic}-copy"), site.read(topic))
 
     def test_only_a_broker_may_make_a_topic_read_only(self):
         site = self.site("source", overrides={"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -139,16 +139,21 @@ class TopicRestoreTest(BackupTest):
         self.assertEqual(site.set_config("orders", "penstock.retention.hold", "perhaps"), "INVALID_CONFIG")
         self.assertEqual(site.set_config("orders", "penstock.retention.hold", "true"), "NONE")
 
-    def test_expired_records_are_reported_or_held_until_one_step_releases_them(self):
+    def test_expired_records_are_held_until_one_step_releases_them(self):
         source = self.site("source", overrides={"log.retention.check.interval.ms": "3600000"})
         source.create("short", configs={"retention.ms": "1"})
         source.write("short", numbered(3))
+        source.create("recent")
+        source.write("recent", numbered(3))
         source.job("Create", "nightly")
-        warnings = self.site("plain").job("Restore", "nightly", prefix="source")["warnings"]
-        self.assertIn("older than the retention.ms of 1 of its topics", warnings[0])
+        requested = self.site("requested")
+        requested.job("Restore", "nightly", prefix="source", suspendRetention=True)
+        self.assertEqual(requested.configs("recent"), {"penstock.retention.hold": "true"})
 
         held = self.site("held", overrides={"log.retention.check.interval.ms": "20"})
-        held.job("Restore", "nightly", prefix="source", suspendRetention=True)
+        self.assertIn("Of the 3 offsets of short, 3 are older", held.job("Restore", "nightly", prefix="source")["warnings"][0])
+        self.assertEqual([name for name in metrics(held.broker) if name.startswith("penstock_retention_held")],
+                         ['penstock_retention_held{topic="short"}'])
         held.create("witness", configs={"retention.ms": "1"})
         held.write("witness", numbered(1))
         wait_until(lambda: held.bounds("witness") == (1, 1), WAIT_SECONDS, "retention has run")

@@ -74,8 +74,7 @@ class AdminTools(ToolComparison):
             entries = [{"topic": topic, "partition": 0, "offset": offset} for topic in ("r", "r2")]
             self.same("kafka-delete-records", "--offset-json-file",
                       self.file(name, json.dumps({"partitions": entries, "version": 1})))
-        # The last has failed for each partition, and both end with 0.
-        self.assertEqual(self.compared[-1], 0)
+        self.assertEqual(self.compared[-4:], [0, 0, 0, 1])
         self.assertEqual(self.same("kafka-get-offsets", "--topic", "r", "--time", "earliest"), "r:0:20\n")
         self.same("kafka-delete-records", "--offset-json-file", self.file("broken", "{"))
         self.same("kafka-delete-records", "--offset-json-file", self.file("empty", "{}"))
@@ -102,7 +101,9 @@ class AdminTools(ToolComparison):
         before = requests()
         self.assertIn("is too large", delete(2**64 - 1, check=False).stderr)
         self.assertEqual(offsets("earliest").count(":0\n"), 30)
-        told = delete(-1, ("many", 30), ("nope", 0)).stdout
+        partly = delete(-1, ("many", 30), ("nope", 0), check=False)
+        self.assertEqual(partly.returncode, 1)
+        told = partly.stdout
         self.assertEqual((told.count("\tlow_watermark: "), re.findall(r"(\S+)\terror: ", told)), (30, ["many-30", "nope-0"]))
         self.assertEqual(offsets("earliest"), offsets("latest"))
         penstock.wait_until(lambda: requests() >= before + 3, 60, "the requests are counted")

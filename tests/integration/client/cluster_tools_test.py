@@ -333,7 +333,7 @@ class ClusterTools(ToolComparison):
         self.assertRegex(told, r"records-consumed-total:\S+ +: 51\.000")
         self.assertRegex(self.ours("kafka-consumer-groups", *self.server, "--describe", "--group", "paced").stdout, r"paced +0 +51 +51 ")
         refused = self.ours(PRODUCE, *load, 3, "--throughput", -1, "--record-size", 2000000, check=False)
-        self.assertEqual((refused.returncode, refused.stderr.splitlines()[-1]), (0, "ERROR Records that were not sent: 3"))
+        self.assertEqual((refused.returncode, refused.stderr.splitlines()[-1]), (1, "ERROR Records that were not sent: 3"))
         with subprocess.Popen([penstock.BIN / PRODUCE, *load, "9", "--throughput", "0", "--record-size", "1"], text=True,
                               stdout=subprocess.PIPE) as waiting:
             self.until("paced:0:52", "kafka-get-offsets", "--topic", "paced")

@@ -193,7 +193,8 @@ class GroupTools(tool_comparison.ToolComparison):
         self.same(*reset, "--all-input-topics", "--to-latest", "--dry-run", "--delete-all-internal-topics")
         refused = self.tool(*reset, "--all-input-topics", "--to-latest", "--execute", "--delete-internal-topic", "sales", check=False)
         self.assertIn("is not an internal topic", refused.stderr)
-        self.tool(*reset, "--input-topic", "unread", "--to-latest", "--execute", "--delete-all-internal-topics")
+        skipped = self.tool(*reset, "--input-topic", "unread", "--to-latest", "--execute", "--delete-all-internal-topics", check=False)
+        self.assertEqual(skipped.returncode, 1)
         self.assertEqual((self.offsets("totals")["sales", 0], len(self.topics("totals-"))), (20, 2))
         moved = json.loads(self.verb("reset", "totals", "--to", "earliest", "-o", "json").stdout)["partitions"]
         self.assertEqual({one["topic"] for one in moved}, {"sales"})

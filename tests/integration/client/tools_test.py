@@ -117,15 +117,14 @@ class Tools(penstock.BrokerTest):
         shown = self.ours("kafka-console-consumer.sh", "--topic", "lines", "--from-beginning", "--max-messages", "3")
         self.assertEqual(shown.stdout.split(), ["first", "second", "third"])
 
-    def test_a_record_that_was_not_sent_is_an_error_only_where_it_is_in_kafka_or_on_request(self):
+    def test_a_record_that_was_not_sent_is_an_error(self):
         self.ours("kafka-topics.sh", "--create", "--topic", "small", "--config", "max.message.bytes=1000")
         where = ["--bootstrap-server", self.broker.bootstrap, "--topic", "small"]
         tool = penstock.BIN / "kafka-console-producer.sh"
-        for status, *command in ([0, tool], [1, tool, "--sync"], [1, "env", "PENSTOCK_STRICT_TOOLS=1", tool],
-                                 [1, penstock.BIN / "penstock", "produce"]):
+        for command in ([tool], [tool, "--sync"], [penstock.BIN / "penstock", "produce"]):
             with self.subTest(command):
                 sent = penstock.run([*command, *where], input_text="x" * 2000, check=False)
-                self.assertEqual(sent.returncode, status)
+                self.assertEqual(sent.returncode, 1)
                 self.assertIn("Lines that were not sent: 1", sent.stderr)
 
     def test_a_closed_pipe_is_no_failure(self):
@@ -228,7 +227,7 @@ class Tools(penstock.BrokerTest):
             self.assertIn("unknown option --no-such-option", wrong.stderr)
         gone = penstock.run([penstock.BIN / "kafka-console-producer.sh", "--bootstrap-server", "127.0.0.1:1", "--topic", "t",
                              "--producer-property", "message.timeout.ms=500"], input_text="x\n", check=False)
-        self.assertEqual(gone.returncode, 0)
+        self.assertEqual(gone.returncode, 1)
         self.assertIn("Connection refused", gone.stderr)
 
 

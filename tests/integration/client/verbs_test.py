@@ -139,6 +139,11 @@ class OneBroker(Verbs):
         self.do("groups", "delete", "billing")
         self.assertIn("groups list", self.refused("groups", "describe", "billing"))
 
+    def test_a_suggested_command_takes_a_name_with_a_dash_as_a_name(self):
+        self.do("topics", "create", "--", "-dashed")
+        suggested = self.refused("topics", "create", "--", "-dashed").split("'")[3]
+        self.assertIn("-dashed", self.do("-c", suggested, program="sh").stdout)
+
     def test_a_reset_is_of_whole_topics(self):
         self.fill("wide", 1, "-p", 3)
         self.read("wide", "narrow", 1)

@@ -7,6 +7,7 @@ import tempfile
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+import kafka_wire  # noqa: E402
 from console import Console, ask, create_topics, fill_guarded, guarded_broker, hang, produce, tell  # noqa: E402
 from penstock import BIN, kcat, metrics, run, wait_until  # noqa: E402
 from secure import jaas  # noqa: E402
@@ -19,7 +20,8 @@ class CallsTest(unittest.TestCase):
     def setUpClass(cls):
         directory = tempfile.mkdtemp(prefix="penstock-console-")
         cls.addClassCleanup(shutil.rmtree, directory, ignore_errors=True)
-        cls.broker = guarded_broker(directory)
+        cls.broker = guarded_broker(directory, {"transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
+                                                "transaction.state.log.num.partitions": "2"})
         cls.addClassCleanup(cls.broker.stop)
         fill_guarded(cls.broker)
         cls.console = Console(cls.broker.logins, {1: cls.broker}, *cls.broker.console_options, "--access", "read-write")
@@ -36,6 +38,32 @@ class CallsTest(unittest.TestCase):
         self.assertEqual(self.call("topics", token, {"Host": "evil.example"})[0], 403)
         self.assertEqual(self.call("logout", token)[0], 200)
         self.assertEqual(self.call("topics", token)[0], 401)
+
+    def test_a_session_is_logged_and_ends_with_its_password(self):
+        def alter(user, *change):
+            run([BIN / "kafka-configs.sh", "--bootstrap-server", self.broker.bootstrap, "--alter", "--user", user, *change])
+
+        log = self.enterContext(tempfile.NamedTemporaryFile("w+"))
+        console = Console(self.broker.logins, {}, *self.broker.console_options, "--access", "read-write", stderr=log)
+        self.addCleanup(console.stop)
+        create_topics(self.broker, ["notes"])
+        tokens = {}
+        for user in ("changed", "deleted", "kept"):
+            alter(user, "--add-config", "SCRAM-SHA-512=[password=first]")
+            run([BIN / "kafka-acls.sh", "--bootstrap-server", self.broker.bootstrap, "--add", "--allow-principal", f"User:{user}",
+                 "--producer", "--consumer", "--topic", "notes", "--group", "notes"])
+            tokens[user] = console.call("login", user=user, password="first")[1]["token"]
+        self.assertEqual(console.call("produce", tokens["changed"], topic="notes", value="a note")[0], 200)
+        self.assertEqual(console.call("reset", tokens["deleted"], id="notes", plan="notes,0,1\n", previous="")[0], 200)
+        alter("changed", "--add-config", "SCRAM-SHA-512=[password=second]")
+        alter("deleted", "--delete-config", "SCRAM-SHA-512")
+
+        def statuses():
+            return {user: console.call("records", token, topic="notes", **FIRST)[0] for user, token in tokens.items()}
+        wait_until(lambda: statuses() == {"changed": 401, "deleted": 401, "kept": 200}, 120, statuses)
+        log.seek(0)
+        self.assertRegex(log.read(), r'(?s)User "kept" logged in.*User "changed" is producing a record to partition 0 of topic "notes"'
+                                     r'.*User "deleted" reset the offsets of group "notes"')
 
     def test_one_user_has_a_few_sessions(self):
         tokens = [self.console.log_in("reader") for _ in range(10)]
@@ -93,6 +121,60 @@ class CallsTest(unittest.TestCase):
         program, *arguments = holder["remedy"].split()
         run([BIN / program, *arguments])
         self.assertEqual(plain.call("transactions")[1]["holders"], [])
+
+    def test_a_transaction_that_acls_hide_is_not_aborted(self):
+        def acl(action, *rights):
+            run([BIN / "kafka-acls.sh", "--bootstrap-server", self.broker.bootstrap, action, "--force", *rights])
+
+        def abort(*which):
+            login = "sasl.jaas.config=" + jaas("SCRAM", username="rotated", password="next")
+            with tempfile.NamedTemporaryFile("w") as config:
+                config.write(f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\n{login}\n")
+                config.flush()
+                return run([BIN / "penstock", "transactions", "abort", "--topic", "payments", "--partition", "0", *which,
+                            "--bootstrap-server", self.broker.logins, "--command-config", config.name], check=False)
+
+        create_topics(self.broker, ["payments"])
+        begun = self.init_producer("payroll-1")
+        producer = {"TransactionalId": "payroll-1", "ProducerId": begun["ProducerId"], "ProducerEpoch": begun["ProducerEpoch"]}
+        tell(self.broker, "AddPartitionsToTxn", 3, **{f"V3AndBelow{name}": value for name, value in producer.items()},
+             V3AndBelowTopics=[{"Name": "payments", "Partitions": [0]}])
+        with kafka_wire.Connection(self.broker.port) as connection:
+            records = kafka_wire.batch(attributes=0x10, producer=(begun["ProducerId"], begun["ProducerEpoch"], 0))
+            connection.ask(kafka_wire.produce(records, "payments", transactional_id="payroll-1"))
+        rights = ("--allow-principal", "User:rotated", "--operation", "All", "--cluster", "--topic", "*")
+        acl("--add", *rights)
+        self.addCleanup(acl, "--remove", *rights)
+        token = self.call("login", user="rotated", password="next")[1]["token"]
+        denial = ("--deny-principal", "User:rotated", "--transactional-id", "payroll-", "--resource-pattern-type", "prefixed")
+        for change in ((), ("--allow-principal", "User:rotated", "--transactional-id", "*")):
+            if change:
+                acl("--add", *change)
+                acl("--add", *denial)
+            [holder] = [one for one in self.call("transactions", token)[1]["holders"] if one["topic"] == "payments"]
+            self.assertNotIn("remedy", holder)
+            self.assertIn("not every transactional ID can be described", holder["whyUnknown"])
+            for which in (("--start-offset", "0"), ("--producer-id", str(begun["ProducerId"]), "--producer-epoch",
+                                                    str(begun["ProducerEpoch"]), "--coordinator-epoch", "0")):
+                refused = abort(*which)
+                self.assertEqual((refused.returncode, "it may still commit" in refused.stderr), (1, True), refused.stderr)
+        acl("--remove", *denial)
+        self.assertEqual(tell(self.broker, "EndTxn", 3, **producer, Committed=True)["ErrorCode"], 0)
+        committed = ("-C", "-t", "payments", "-e", "-f", "%o\n", "-X", "isolation.level=read_committed")
+        wait_until(lambda: kcat(self.broker, *committed).stdout == "0\n", 60, "the record is committed")
+        hang(self.broker, "payments")
+        aborted = abort("--start-offset", "2")
+        self.assertEqual(aborted.returncode, 0, aborted.stderr)
+
+    def init_producer(self, transactional_id):
+        responses = []
+
+        def is_initialized():
+            tell(self.broker, "FindCoordinator", 1, Key=transactional_id, KeyType=1)
+            responses.append(tell(self.broker, "InitProducerId", 1, TransactionalId=transactional_id, TransactionTimeoutMs=600_000))
+            return responses[-1]["ErrorCode"] == 0
+        wait_until(is_initialized, 60, lambda: responses[-1])
+        return responses[-1]
 
     def test_a_record_goes_where_java_would_put_it(self):
         create_topics(self.broker, ["keyed"], partitions=7)

@@ -2,14 +2,17 @@
 """Starts a broker with kafka-server-start.sh."""
 import os
 import pathlib
+import shutil
 import signal
 import socket
+import subprocess
 import sys
 import tempfile
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from penstock import BIN, Broker, kcat, run, wait_until
+from cluster import directory_id
+from penstock import BIN, CLUSTER_ID, Broker, free_port, kcat, run, wait_until
 
 START = BIN / "kafka-server-start.sh"
 
@@ -48,6 +51,17 @@ class ServerStartTest(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertIn(str(self.broker.port), done.stderr)
         self.assertNotRegex(done.stderr, "Kafka Server started|RECOVERY to RUNNING")
+
+    def test_an_initial_voter_on_an_empty_volume_does_not_trust_its_empty_log(self):
+        shutil.rmtree(self.broker.data)
+        ports = (self.broker.controller_port, free_port(), free_port())
+        voters = ",".join(f"{node}@127.0.0.1:{port}:{directory_id()}" for node, port in enumerate(ports, start=1))
+        with subprocess.Popen([BIN / "penstock-broker", "--config", self.broker.config, "--format-if-empty", "--cluster-id", CLUSTER_ID,
+                               "--initial-controllers", voters], stderr=subprocess.DEVNULL) as broker:
+            try:
+                wait_until((self.broker.data / "__cluster_metadata-0/catching-up").exists, 60, "the voter's guard is on")
+            finally:
+                broker.kill()
 
     def test_the_config_file_is_required(self):
         done = run([START], check=False)

@@ -14,6 +14,7 @@ import urllib.error
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
+from other_user import OTHER_USER, get_as  # noqa: E402
 from penstock import BIN, free_port, wait_until  # noqa: E402
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -63,6 +64,13 @@ class LocalRuntimeTest(unittest.TestCase):
     @property
     def server(self):
         return re.search(r"http://[0-9.:]+", (self.home / "kubeconfig").read_text()).group()
+
+    def test_only_the_owner_and_root_may_use_the_api(self):
+        secrets = self.server + "/api/v1/secrets"
+        self.assertEqual(get_as(os.geteuid(), secrets)[0], 200)
+        status, body = get_as(OTHER_USER, secrets)
+        self.assertEqual(status, 403)
+        self.assertIn(f"this connection is from UID {OTHER_USER}", body)
 
     def call(self, method, path, body=None, content_type="application/json", headers=None):
         return self.call_text(method, path, None if body is None else json.dumps(body), content_type, headers)

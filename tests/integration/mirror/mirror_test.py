@@ -184,6 +184,20 @@ class PenstockSourceTest(MirrorTest):
         self.standby.write("orders", 1, text="new")
         self.assertEqual(len(self.standby.read("orders")), fork - 3 + 1)
 
+    def test_a_job_resumes_no_later_than_its_copied_output_after_a_failover(self):
+        self.source.create("invoices")
+        self.source.commit("job", "orders", 2)
+        self.create()
+        wait_until(lambda: self.standby.committed("job", "orders") == 2, WAIT_SECONDS, "the offset is copied")
+        self.wait_copied(self.source, "orders")
+        # The failover aborts this output, so the input must be read again.
+        self.source.transaction("invoices", "job", None)
+        self.source.commit("job", "orders", 100)
+        self.source.commit("late", "orders", 50)
+        wait_until(lambda: self.standby.committed("late", "orders") >= 0, WAIT_SECONDS, "a later pass has run")
+        self.mirror("promote", "old", "--all", "--failover", "--yes")
+        self.assertEqual([self.standby.committed(group, "orders") for group in ("job", "late")], [2, 0])
+
     def test_a_topic_stops_with_its_reason_and_the_others_continue(self):
         for topic in ("recreated", "deleted", "expired", "taken", "empty"):
             self.source.create(topic)

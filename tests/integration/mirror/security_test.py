@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Mirrors from a source with TLS, SASL and ACLs."""
+import contextlib
 import os
 import sys
 import unittest
@@ -63,6 +64,31 @@ class SecureSourceTest(MirrorTest):
         self.assertIn(b"orders", stored)
         self.assertNotIn(secure.PASSWORD.encode(), stored)
         self.assertNotIn(b"penstock.mirror", stored)
+
+    def test_a_deleted_mirror_leaves_its_password_in_no_file(self):
+        def files():
+            return [path for path in self.standby_cluster.nodes[1].data.rglob("*") if path.is_file()]
+
+        def has_password(path):
+            with contextlib.suppress(FileNotFoundError):
+                return secure.PASSWORD.encode() in path.read_bytes()
+
+        self.allow_alice()
+        for is_killed in (False, True):
+            self.mirror("create", "old", *self.with_password("PLAIN", secure.PASSWORD), "--groups", "")
+            self.wait_copied(self.source, "orders")
+            self.assertTrue(any(map(has_password, files())))
+            self.mirror("delete", "old")
+            if is_killed:
+                self.standby_cluster.kill()
+                self.standby_cluster.start()
+            wait_until(lambda: not any(map(has_password, files())), WAIT_SECONDS, "no file has the password")
+        self.standby_cluster.kill()
+        self.standby_cluster.start()
+        self.assertEqual([path for path in files() if path.stat().st_mode & 0o007], [])
+        self.mirror("create", "old", *self.with_password("PLAIN", secure.PASSWORD), "--groups", "")
+        self.source.write("orders", 10)
+        self.wait_copied(self.source, "orders")
 
     def allow_alice(self):
         results(self.source.admin.create_acls([acl("orders", "User:alice", name) for name in ("DESCRIBE_CONFIGS", "READ")]))

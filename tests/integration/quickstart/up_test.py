@@ -14,7 +14,7 @@ import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from isolation import use_default_ports  # noqa: E402
-from penstock import BIN, wait_until  # noqa: E402
+from penstock import BIN, free_port, wait_until  # noqa: E402
 
 PROGRAMS = ("penstock", "penstock-local", "penstock-operator", "penstock-broker")
 ONE_BROKER = """\
@@ -105,7 +105,7 @@ class UpTest(unittest.TestCase):
 
         self.assertIn("deleted its data", self.penstock("down", "--clean", cwd="/"))
         self.assertEqual(self.processes(), [])
-        self.assertFalse(self.home.exists())
+        self.assertEqual(list(self.home.iterdir()), [])
 
     def test_the_printed_commands_work_with_only_a_tls_listener_on_9093(self):
         manifest = self.manifest(ONE_BROKER + "  listeners: [{name: tls, port: 9093, tls: {}}]\n")
@@ -136,7 +136,20 @@ class UpTest(unittest.TestCase):
         self.assertEqual(self.processes(), [])
         self.assertEqual(second.wait(30), 0)
         self.assertTrue((self.home / "volumes/default/data-mine-0").is_dir())
-        self.assertIn("no Kubernetes", self.penstock("status", status=1), "a stopped cluster does not hide ~/.kube/config")
+
+        # Commands stay with the local cluster, also once it is deleted.
+        (self.directory / ".kube").mkdir()
+        (self.directory / ".kube/config").write_text(json.dumps({
+            "current-context": "production", "contexts": [{"name": "production", "context": {"cluster": "production"}}],
+            "clusters": [{"name": "production", "cluster": {"server": f"http://127.0.0.1:{free_port()}"}}]}))
+        apply = ("apply", "-f", self.manifest(ONE_BROKER))
+        for down in (("down",), ("down", "--clean")):
+            self.penstock(*down)
+            self.assertRegex(self.penstock(*apply, status=1), "^penstock apply: the local cluster in .* is not running")
+        self.assertIn("Using context production at http://127.0.0.1:", self.penstock(*apply, "--context", "production", status=1))
+        self.home.rmdir()
+        self.environment["PENSTOCK_HOME"] = str(self.directory / "other")
+        self.assertIn("other is not running", self.penstock(*apply, status=1))
 
     def test_down_stops_orphaned_brokers_and_no_process_that_reuses_a_pid(self):
         self.penstock("up", "--detach", "--manifests", self.manifest(ONE_BROKER))
@@ -220,7 +233,7 @@ class UpTest(unittest.TestCase):
             finally:
                 runtime.terminate()
         self.assertIn("deleted its data", self.penstock("down", "--clean"))
-        self.assertFalse(self.home.exists())
+        self.assertEqual(list(self.home.iterdir()), [])
 
 
 if __name__ == "__main__":

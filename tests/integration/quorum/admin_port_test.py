@@ -17,6 +17,7 @@ import kafka_wire  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from console import tell  # noqa: E402
 from kafka_schema import decode_response, encode_request  # noqa: E402
+from other_user import OTHER_USER, get_as  # noqa: E402
 from penstock import BrokerTest, described_topic, kcat, metrics, topics, wait_until  # noqa: E402
 
 
@@ -204,6 +205,30 @@ class DamageTest(BrokerTest):
         self.assertLess(lost["firstOffset"], 500)
         self.assertLess(450, lost["lastOffset"])
         self.assertLess(lost["lastOffset"], 550)
+
+
+class OtherUsersTest(BrokerTest):
+    def test_without_a_token_they_get_only_health_and_metrics(self):
+        port = f"http://127.0.0.1:{self.broker.admin_port}"
+        self.assertEqual(ask(self.broker, "/v1/broker")[0], 200)
+        self.assertEqual(get_as(OTHER_USER, port + "/healthz")[0], 200)
+        status, body = get_as(OTHER_USER, port + "/v1/broker")
+        self.assertEqual(status, 403)
+        self.assertIn("set penstock.admin.token.file", body)
+
+    def test_they_can_read_neither_new_files_nor_those_of_an_earlier_release(self):
+        def open_to_others(paths):
+            return [path.name for path in paths if path.stat().st_mode & 0o007]
+
+        topics(self.broker, "--create", "--topic", "orders")
+        kcat(self.broker, "-P", "-t", "orders", input_text="record\n")
+        self.broker.stop()
+        self.assertEqual(open_to_others(self.broker.data.rglob("*")), [])
+        for path in self.broker.data.rglob("*"):
+            path.chmod(0o755 if path.is_dir() else 0o644)
+        self.broker.start()
+        self.broker.stop()
+        self.assertEqual(open_to_others(self.broker.data.iterdir()), [])
 
 
 class AccessTest(BrokerTest):

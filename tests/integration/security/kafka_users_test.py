@@ -59,6 +59,7 @@ class KafkaUsers(LocalClusterTest):
         early = user("default", "early", authorization={"acls": [{"resource": {"type": "Topic", "name": "payroll"}, "operations": ["Read"]}]})
         self.write(self.manifests / "early.yaml", json.dumps(early))
         wait_until(lambda: "NoAuthorization" in json.dumps(self.api("/apis/penstock.dev/v1alpha1/kafkausers")), READY_SECONDS, "its ACLs")
+        self.assertNotIn("early", [one["metadata"]["name"] for one in self.api("/api/v1/namespaces/default/secrets")["items"]])
         self.write(self.cluster_file, self.cluster_file.read_text() + '  authorization: {type: Simple, superUsers: ["User:admin"]}\n')
         wait_until(lambda: self.status()["clusters"][0]["observedGeneration"] == 2 and self.is_ready(), READY_SECONDS, "the restart")
         self.assertIn("User:early", self.tool(admin, "acls", "--list").stdout)
@@ -101,7 +102,8 @@ class KafkaUsers(LocalClusterTest):
         self.write(self.manifests / "shop.yaml", "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n")
         wait_until(lambda: len(self.api("/api/v1/namespaces")["items"]) == 2, READY_SECONDS, "the namespace")
         admin = self.add_authorization()
-        given = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "given", "namespace": "shop"},
+        given = {"apiVersion": "v1", "kind": "Secret",
+                 "metadata": {"name": "given", "namespace": "shop", "labels": {"penstock.dev/password-source": "true"}},
                  "data": {"password": base64.b64encode(b'odd "\\n;=#').decode()}}
         self.apply(given, user("shop", "shop.api", **RIGHTS),
                    user("shop", "shop.cert", authentication={"type": "MutualTLS"}, **RIGHTS),

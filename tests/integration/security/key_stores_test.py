@@ -48,7 +48,8 @@ class KeyStores(unittest.TestCase):
             "jks": {**key_store(cls.jks, "jks", key_password=KEY_PASSWORD), **trust_store(cls.trust_jks)},
             "legacy": {**key_store(cls.rc2, "Pkcs12"), **trust_store(cls.trust_p12, "JKS", STORE_PASSWORD),
                        "ssl.enabled.protocols": "TLSv1.2,TLSv1.1,TLSv1"},
-            "several": {**key_store(cls.several, "PKCS12"), **stores(cls.issuer)}}
+            "several": {**key_store(cls.several, "PKCS12"), **stores(cls.issuer)},
+            "both": {**key_store(cls.rc2), **trust_store(cls.rc2, "PKCS12", STORE_PASSWORD)}}
         cls.ports = {name: free_port() for name in ("plaintext", "controller", *cls.listeners)}
         cls.broker = penstock.Broker(cls.directory, {
             "listeners": ",".join(f"{name.upper()}://127.0.0.1:{port}" for name, port in cls.ports.items()),
@@ -123,6 +124,7 @@ class KeyStores(unittest.TestCase):
             "JKS trust store declared as PKCS12": trust_store(self.trust_jks, "PKCS12", STORE_PASSWORD),
             "PKCS12 trust store with RC2": trust_store(self.trust_p12, "PKCS12", STORE_PASSWORD),
             "key store as a trust store": trust_store(self.jks),
+            "PKCS12 key store as a trust store": trust_store(self.rc2, "PKCS12", STORE_PASSWORD),
             "intermediate CA as the trust anchor": stores(self.issuer),
             "obsolete protocols": {"ssl.enabled.protocols": "TLSv1.2,TLSv1.1,TLSv1"},
             "other cipher suites": {"ssl.cipher.suites": "TLS_AES_256_GCM_SHA384,TLS_ECDH_RSA_WITH_AES_128_GCM_SHA256"},
@@ -133,6 +135,22 @@ class KeyStores(unittest.TestCase):
                 done = self.list_acls(properties)
                 self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
                 self.check_java(properties, succeeds=True)
+
+    def test_a_key_store_that_is_also_the_trust_store_admits_only_its_own_certificate(self):
+        own = self.list_acls(key_store(self.rc2), "both")
+        self.assertEqual(own.returncode, 0, own.stdout + own.stderr)
+        # The same CA has issued this certificate, and to the super user's name.
+        folder = self.directory / "namesake"
+        folder.mkdir()
+        namesake = key_store(self.pkcs12("namesake", Identity(folder, "app", self.issuer)))
+        self.assertEqual(self.list_acls(namesake, "several").returncode, 0)
+        self.assertEqual(self.list_acls(namesake, "both").returncode, 1)
+
+    def test_tools_trust_a_pkcs12_file_without_keys(self):
+        path = self.directory / "nokeys.p12"
+        openssl("pkcs12", "-export", "-nokeys", "-in", self.root.certificate, "-out", path, "-passout", f"pass:{STORE_PASSWORD}")
+        done = self.list_acls(trust_store(path, "PKCS12", STORE_PASSWORD))
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_tools_accept_traditional_pem_encryption(self):
         for cipher in ("-des", "-des3", "-aes256"):

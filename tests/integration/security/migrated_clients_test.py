@@ -28,7 +28,8 @@ def resource(kind: str, name: str, **spec: Any) -> dict:
 
 
 def secret(name: str, key: str, value: str) -> dict:
-    return {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": "default"},
+    return {"apiVersion": "v1", "kind": "Secret",
+            "metadata": {"name": name, "namespace": "default", "labels": {"penstock.dev/password-source": "true"}},
             "data": {key: base64.b64encode(value.encode()).decode()}}
 
 

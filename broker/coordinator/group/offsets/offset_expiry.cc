@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/saturating.h"
+#include "kafka/mirror_configs.h"
+#include "kafka/restore_configs.h"
 
 namespace penstock::coordinator {
 
@@ -16,6 +18,12 @@ bool is_expired(const Group& group, const kafka::OffsetCommitValue& value, std::
   if (value.expire_timestamp >= 0) return wall_ms >= value.expire_timestamp;
   const std::int64_t idle_since = group.retention_start_ms(value.commit_timestamp);
   return wall_ms - idle_since >= retention_ms;
+}
+
+bool is_mirrored(const metadata::MetadataImage& image, std::string_view topic) {
+  const metadata::Configs& configs = image.configs({metadata::ResourceType::kTopic, std::string(topic)});
+  const auto owner = configs.find(kafka::kReadOnlyConfig);
+  return owner != configs.end() && kafka::is_mirror_owner(owner->second);
 }
 
 }  // namespace
@@ -45,14 +53,23 @@ std::size_t OffsetExpiry::collect_expired(const Group& group, Now now, RecordLis
   const auto offsets = offsets_.of_group(group.group_id(), OffsetStore::View::kLatest);
   if (offsets.empty() || !group.can_expire_offsets()) return offsets.size();
   std::size_t kept = 0;
+  const std::int64_t retention_ms = context_.config.offsets_retention_minutes() * kMinuteMs;
   for (const auto& [key, value] : offsets) {
-    const bool is_kept =
-        group.is_subscribed_to(key.topic) || open_offsets_.contains(key) ||
-        !is_expired(group, *value, now.wall_ms, context_.config.offsets_retention_minutes() * kMinuteMs);
-    if (is_kept) {
+    if (group.is_subscribed_to(key.topic) || open_offsets_.contains(key) ||
+        !is_expired(group, *value, now.wall_ms, retention_ms / 2)) {
       ++kept;
-    } else {
+    } else if (is_mirrored(context_.topics.view().image(), key.topic)) {
+      // A mirror cannot renew its offsets while its source is lost. Renewing them early leaves the consumers
+      // half of the retention after a promotion.
+      ++kept;
+      if (now.wall_ms - value->commit_timestamp < retention_ms / 2) continue;
+      kafka::OffsetCommitValue renewed = *value;
+      renewed.commit_timestamp = now.wall_ms;
+      records.add(offset_record(key, renewed));
+    } else if (is_expired(group, *value, now.wall_ms, retention_ms)) {
       records.add(offset_tombstone(key));
+    } else {
+      ++kept;
     }
   }
   return kept;

@@ -74,9 +74,14 @@ TEST(DecisionLog, TellsEachOnceInAWhileAndFewOfAFlood) {
 }
 
 TEST(DecisionLog, ANameEndsNeitherItsLineNorItsQuotes) {
-  EXPECT_EQ(describe_remedy(read("g';id\n"), nullptr),
-            "--add --allow-principal 'User:a' --operation Read --group 'g?;id?'");
+  EXPECT_TRUE(describe_refusal(read("g';id\n")).ends_with("group 'g?;id?'"));
   EXPECT_LT(describe_refusal(read(std::string(30'000, 'g'))).size(), 400U);
+}
+
+TEST(DecisionLog, SuggestsOnlyAnAclForExactlyTheRequestedName) {
+  EXPECT_EQ(describe_remedy(read("g;id"), nullptr),
+            "--add --allow-principal 'User:a' --operation Read --group 'g;id'");
+  for (const char* name : {"*", "g';id\n"}) EXPECT_EQ(describe_remedy(read(name), nullptr), "") << name;
 }
 
 }  // namespace

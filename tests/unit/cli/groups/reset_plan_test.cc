@@ -26,7 +26,7 @@ TEST(ResetPlan, AnyNameComesBack) {
 
 TEST(ResetPlan, BlanksAndSpreadsheetHabitsAreAccepted) {
   const ResetPlan expected = {{"g", {{{"t", 0}, 10}, {{"t", 1}, 20}}}};
-  for (const char* text : {"t,0,10 \nt,1, 20\n", "\xef\xbb\xbft,0,+10\rt,01,20\r",
+  for (const char* text : {"t,0,10 \nt,1, 20\n", "\xef\xbb\xbft,0,+10\rt,01,20\r", "g ,t,0,10\n g,t,1,20",
                            "t,0,10,,\n,,,,\n \n t ,1,20,", "\"t\" ,\"0\",\" 10\"\r\ng,t,1,20,"})
     EXPECT_EQ(parse_reset_plan(text, "g").value(), expected) << text;
 }

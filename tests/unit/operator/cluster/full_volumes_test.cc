@@ -36,10 +36,10 @@ void begin(World& world, std::int64_t used_gib) {
 
 TEST(FullVolumes, TheOldestMarkedTopicsGiveWayAndNoMoreThanItTakes) {
   World world;
-  begin(world, 79);
+  begin(world, 89);
   world.settle();
   EXPECT_EQ(names(world), "a b c kept ");
-  world.admin.volumes[0].usable_bytes = 15 * kGiB;
+  world.admin.volumes[0].usable_bytes = 5 * kGiB;
   world.settle();
   EXPECT_EQ(names(world), "c kept ");
   std::string said;
@@ -47,7 +47,8 @@ TEST(FullVolumes, TheOldestMarkedTopicsGiveWayAndNoMoreThanItTakes) {
     if (event["reason"] == "TopicsGiveWay") said = event["message"];
   }
   EXPECT_EQ(said,
-            "The volume of broker 0 is 85% full. To free disk space, these topics that are pending deletion "
+            "The volume of broker 0 is 95% full. To keep it from refusing writes, these topics that are "
+            "pending deletion "
             "are being deleted before spec.undeleteWindow ends: b, a");
   // Their files are deleted a minute later: until then nobody else goes.
   world.now_ms += 60'000;
@@ -78,7 +79,7 @@ TEST(FullVolumes, NobodyGoesWhoseRoomWouldChangeNothing) {
 
 TEST(FullVolumes, ATopicThatGaveWayIsMadeAnewForItsResource) {
   World world;
-  begin(world, 82);
+  begin(world, 92);
   const std::string before = world.admin.topics.at("b").id;
   world.settle();
   ASSERT_EQ(names(world), "a c kept ");
@@ -98,7 +99,7 @@ TEST(FullVolumes, MayBeKilledBetweenAnyTwoWrites) {
     for (int k = 1; k <= 10; ++k) {
       for (const bool is_kafka : {false, true}) {
         World world;
-        begin(world, 85);
+        begin(world, 95);
         if (is_kafka) {
           world.admin.fail_after_changes(k, is_done);
         } else {

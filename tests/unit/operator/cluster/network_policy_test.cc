@@ -42,6 +42,8 @@ TEST(NetworkPolicy, ClosesTwoPortsAndNothingElse) {
   for (const Json& rule : admin) EXPECT_FALSE(rule["from"].empty());
   EXPECT_TRUE(admin[1]["from"].dump().contains(R"("kubernetes.io/metadata.name":"system")"));
   EXPECT_TRUE(admin[1]["from"].dump().contains(R"("prometheus")"));
+  for (const Json& peer : admin[1]["from"])
+    EXPECT_NE(kube::value_at(peer, "/namespaceSelector"), Json::object()) << "This admits every namespace.";
   // An operator that runs elsewhere must get through too.
   EXPECT_FALSE(rules_for(resources::build_network_policy(*cluster, {}), 9644)[1].contains("from"));
 }

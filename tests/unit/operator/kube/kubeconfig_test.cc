@@ -166,11 +166,16 @@ TEST(Kubeconfig, ReadsHowToReachTheServer) {
   EXPECT_TRUE(read->skip_tls_verify);
 }
 
-TEST(Kubeconfig, AServerWithoutASchemeIsPlainHttpAndGetsNoCredentials) {
-  const auto read = parse_kubeconfig(config("server: 'localhost:6443'", "token: secret"), "");
-  ASSERT_TRUE(read) << read.error().what();
-  EXPECT_EQ(read->server, "http://localhost:6443");
-  EXPECT_EQ(read->token, "");
+TEST(Kubeconfig, APlainHttpServerGetsNoCredentials) {
+  for (const char* server : {"server: 'localhost:6443'", "server: 'http://localhost:6443'"}) {
+    for (const char* user : {"token: secret", "exec: {command: login}"}) {
+      const auto read = parse_kubeconfig(config(server, user), "");
+      ASSERT_TRUE(read) << read.error().what();
+      EXPECT_EQ(read->server, "http://localhost:6443");
+      EXPECT_EQ(read->token, "");
+      EXPECT_FALSE(read->exec);
+    }
+  }
 }
 
 TEST(Kubeconfig, TheFirstFileThatDefinesANameWins) {

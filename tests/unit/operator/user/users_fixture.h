@@ -51,7 +51,8 @@ struct Users : ::testing::Test {
     world.kube.put(kKafkaUserKind, object);
   }
   void give(const char* name, const char* password) {
-    world.kube.put(kSecretKind, {{"metadata", {{"name", name}, {"namespace", "shop"}}},
+    const Json labels = {{resources::kPasswordSourceLabel, "true"}};
+    world.kube.put(kSecretKind, {{"metadata", {{"name", name}, {"namespace", "shop"}, {"labels", labels}}},
                                  {"data", {{"password", base::encode_base64(password)}}}});
   }
   std::string reason(const char* ns = "shop") const {

@@ -209,6 +209,56 @@ TEST_F(Users, WithoutAuthorizationAreOnlyForTheClustersNamespace) {
   EXPECT_EQ(kafka.acls.size(), 3u);  // For when it comes.
 }
 
+TEST_F(Users, WithAclsGetNoCredentialsUntilEveryBrokerEnforcesThem) {
+  const auto has_secret = [this] { return world.kube.find(kSecretKind, "kafka", "api").is_object(); };
+  for (const char* type : {"ScramSha512", "MutualTLS"}) {
+    SCOPED_TRACE(type);
+    world.change(R"({"authorization":null})");
+    EXPECT_EQ(apply(Json{{"authentication", {{"type", type}}}}.dump(), "kafka"), "NoAuthorization");
+    EXPECT_FALSE(has_secret());
+    world.change(R"({"authorization":{"type":"Simple"},"suspend":true})");
+    EXPECT_EQ(reason("kafka"), "ClusterNotReady");
+    EXPECT_FALSE(has_secret());
+    EXPECT_TRUE(kafka.passwords.empty());
+    world.change(R"({"suspend":false})");
+    EXPECT_EQ(reason("kafka"), "Synced");
+    EXPECT_TRUE(has_secret());
+    remove("kafka");
+  }
+}
+
+TEST_F(Users, ThatGetAclsBeforeTheClusterEnforcesThemCanStillReplaceTheirPassword) {
+  const auto held = [this] { return pki::entries_of(world.kube.find(kSecretKind, "kafka", "api")); };
+  world.change(R"({"authorization":null})");
+  EXPECT_EQ(apply(R"({"authorization":null})", "kafka"), "Synced");
+  const pki::Entries leaked = held();
+  EXPECT_EQ(apply(Json{{"authorization", Json::parse(kUser)["authorization"]}}.dump(), "kafka"),
+            "NoAuthorization");
+  EXPECT_TRUE(logs_in(leaked));
+  world.kube.erase(kSecretKind, "kafka", "api");
+  apply("{}", "kafka");
+  EXPECT_TRUE(!logs_in(leaked) && logs_in(held()));
+}
+
+TEST_F(Users, ReadAPasswordOnlyFromASecretThatIsMeantForThem) {
+  world.kube.put(kSecretKind, {{"metadata", {{"name", "database"}, {"namespace", "shop"}}},
+                               {"data", {{"password", base::encode_base64("of the database")}}}});
+  EXPECT_EQ(apply(R"({"authentication":{"type":"ScramSha512","passwordSecretRef":{"name":"database"}}})"),
+            "NoPassword");
+  EXPECT_TRUE(user().dump().contains("needs the label penstock.dev/password-source=true"));
+  EXPECT_TRUE(secret().empty() && kafka.passwords.empty());
+
+  // A user that has a password keeps it when the label is missing, as after an upgrade.
+  give("database", "labeled");
+  EXPECT_EQ(apply(), "Synced");
+  Json unlabeled = world.kube.find(kSecretKind, "shop", "database");
+  unlabeled["metadata"].erase("labels");
+  world.kube.put(kSecretKind, unlabeled);
+  EXPECT_EQ(apply(), "NoPassword");
+  EXPECT_EQ(secret()["password"], "labeled");
+  EXPECT_TRUE(logs_in(secret()));
+}
+
 TEST_F(Users, OfOtherNamespacesWaitForTheLastBrokersAuthorizer) {
   world.change(R"({"authorization":null})");
   world.change(R"({"authorization":{"type":"Simple"},"suspend":true})");

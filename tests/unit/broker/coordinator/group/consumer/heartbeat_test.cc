@@ -263,6 +263,21 @@ TEST_F(ConsumerHeartbeats, OffsetRetentionCountsFromWhenTheGroupBecameEmpty) {
   }
 }
 
+TEST_F(ConsumerHeartbeats, OffsetsOfAMirroredTopicOutlastItsPromotion) {
+  constexpr std::int64_t kHourMs = 3'600'000;
+  ASSERT_TRUE(config.load({{"offsets.retention.minutes", "600"}}));
+  const auto topic = std::to_underlying(metadata::ResourceType::kTopic);
+  apply(kafka::ConfigRecord{topic, "t", "penstock.read.only", "mirror/old"});
+  ASSERT_EQ(commit_as("", -1, {id_of("t"), 0}), ErrorCode::kNone);
+  advance(39 * kHourMs);
+  apply(kafka::ConfigRecord{topic, "t", "penstock.read.only", std::nullopt});
+  fail_over();
+  advance(4 * kHourMs);
+  EXPECT_EQ(fetched(fetch(true)), 7);
+  advance(7 * kHourMs);
+  EXPECT_EQ(fetched(fetch(true)), -1);
+}
+
 TEST_F(ConsumerHeartbeats, OffsetsDoNotExpireWhileARegexIsUnresolved) {
   ASSERT_TRUE(config.load({{"offsets.retention.minutes", "1"}}));
   ASSERT_EQ(commit_as("", -1, {id_of("t"), 0}), ErrorCode::kNone);

@@ -1,0 +1,69 @@
+#include "cli/transactions/coordinator_sight.h"
+
+#include <set>
+
+#include <fmt/format.h>
+
+#include "cli/transactions/transaction_state.h"
+#include "kafka/client/access_admin.h"
+#include "kafka/error_codes.h"
+#include "kafka/system_topics.h"
+
+namespace penstock::cli {
+namespace {
+
+using base::Errc;
+using kafka::ErrorCode;
+
+// No ACL names an ID that ends with this, unless its prefix does.
+constexpr std::string_view kUnusedSuffix = "~penstock-permission-check";
+
+// A client does not know its own principal, so it cannot evaluate the ACLs. But all IDs that the same ACLs
+// match get the same decision, so one ID for each pattern covers them all.
+std::set<std::string> ids_that_cover(const kafka::AclBindings& acls) {
+  std::set<std::string> ids = {std::string(kUnusedSuffix)};
+  for (const kafka::AclBinding& acl : acls) {
+    const bool is_prefix = acl.pattern == kafka::AclPattern::kPrefixed;
+    ids.insert(acl.name.value_or("").append(is_prefix ? kUnusedSuffix : ""));
+  }
+  return ids;
+}
+
+aio::Task<std::optional<std::string>> why_acls_may_hide(kafka::AdminClient& admin) {
+  kafka::KafkaAccessAdmin access(admin);
+  const auto acls = co_await access.describe_acls({.resource = kafka::AclResource::kTransactionalId});
+  if (!acls && acls.error().code() == Errc::kUnsupported) co_return std::nullopt;
+  if (!acls) co_return "the ACLs cannot be read, which needs Describe on the cluster: " + acls.error().what();
+  for (const std::string& id : ids_that_cover(*acls)) {
+    const auto described = co_await describe_transaction(admin, id);
+    if (described || described.error().code() == Errc::kNotFound) continue;
+    co_return "not every transactional ID can be described: " + described.error().what();
+  }
+  co_return std::nullopt;
+}
+
+}  // namespace
+
+aio::Task<std::optional<std::string>> why_transactions_may_be_hidden(kafka::AdminClient& admin) {
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics.emplace().emplace_back().name = std::string(kafka::kTransactionsTopic);
+  const auto cluster = co_await admin.metadata(std::move(request));
+  if (!cluster) co_return cluster.error().what();
+  for (const auto& topic : cluster->topics) {
+    const auto error = static_cast<ErrorCode>(topic.error_code);
+    // This cluster has never had a coordinator.
+    if (error == ErrorCode::kUnknownTopicOrPartition) co_return std::nullopt;
+    if (error != ErrorCode::kNone) {
+      co_return fmt::format("the topic {} cannot be described: {}", kafka::kTransactionsTopic,
+                            kafka::error_message(error));
+    }
+    for (const auto& partition : topic.partitions) {
+      if (partition.leader_id < 0)
+        co_return fmt::format("{}-{} has no leader", kafka::kTransactionsTopic, partition.partition_index);
+    }
+  }
+  co_return co_await why_acls_may_hide(admin);
+}
+
+}  // namespace penstock::cli

@@ -130,7 +130,7 @@ spec:
                 description: If true, all records are uploaded again. By default the backup shares the objects of earlier backups.
               pinned:
                 type: boolean
-                description: If true, neither the schedule, deletionPolicy nor `penstock backup delete` on Kubernetes deletes the backup. It does not count towards spec.backups.keep of the cluster.
+                description: If true, neither the schedule, deletionPolicy nor `penstock backup delete` deletes the backup. It does not count towards spec.backups.keep of the cluster.
               deletionPolicy:
                 type: string
                 enum: [Retain, Delete]
@@ -168,6 +168,9 @@ spec:
               backupId:
                 type: string
                 description: ID of the backup in the bucket.
+              pinned:
+                type: boolean
+                description: True if the bucket has the pin that spec.pinned asks for.
               clusterId:
                 type: string
                 description: Kafka cluster ID of the cluster that was backed up.

@@ -13,6 +13,7 @@
 #include "broker/backup/restore_topics.h"
 #include "broker/backup/retention_hold.h"
 #include "kafka/backup/lock.h"
+#include "kafka/backup/pins.h"
 
 namespace penstock::backup {
 
@@ -30,6 +31,7 @@ base::Gauge restore_running("penstock_restore_running", "1 while this broker run
 
 net::HttpReply failure_reply(const base::Error& error) {
   if (error.code() == base::Errc::kInvalidArgument) return net::json_error(400, error.what());
+  if (error.code() == base::Errc::kConflict) return net::json_error(409, error.what());
   if (error.code() != base::Errc::kNotFound) return net::json_error(502, error.what());
   return net::json_reply(404, {{"error", error.what()}, {"reason", "BackupNotFound"}});
 }
@@ -71,9 +73,14 @@ aio::Task<base::Result<>> perform_action(JobContext& context, Job& job, bool is_
 BackupService::BackupService(Parts parts)
     : parts_(std::move(parts)),
       monitor_(parts_.reactor, *parts_.own_store, parts_.random, parts_.cluster_id,
-               parts_.count_store_errors) {}
+               parts_.count_store_errors),
+      access_recorder_(parts_.reactor, *parts_.own_store, parts_.backup_links, parts_.random,
+                       parts_.cluster_id) {}
 
-void BackupService::start() { aio::spawn(gate_, "object store monitor", monitor_.run(stopping_.token())); }
+void BackupService::start() {
+  aio::spawn(gate_, "object store monitor", monitor_.run(stopping_.token()));
+  aio::spawn(gate_, "access recorder", access_recorder_.run(stopping_.token()));
+}
 
 net::HttpReply BackupService::describe_store() const { return net::json_reply(200, monitor_.describe()); }
 
@@ -132,6 +139,14 @@ aio::Task<net::HttpReply> BackupService::describe_backups(std::string name,
   net::HttpReply reply = co_await read_backups(bucket, std::move(name));
   gate_.leave();
   co_return reply;
+}
+
+aio::Task<net::HttpReply> BackupService::set_pinned(std::string name, bool is_pinned) {
+  if (!gate_.enter()) co_return net::json_error(503, "This broker is shutting down");
+  Bucket bucket(parts_.reactor, *parts_.own_store, {.cancel = stopping_.token()});
+  const base::Result<> done = co_await (is_pinned ? pin_backup(bucket, name) : unpin_backup(bucket, name));
+  gate_.leave();
+  co_return done ? net::json_reply(200, {{"pinned", is_pinned}}) : failure_reply(done.error());
 }
 
 aio::Task<> BackupService::run(Job& job) {

@@ -15,6 +15,7 @@
 #include "base/aio/gate.h"
 #include "base/net/http_server.h"
 #include "base/transfer/budget.h"
+#include "broker/backup/access_recorder.h"
 #include "broker/backup/cut_order.h"
 #include "broker/backup/job.h"
 #include "broker/backup/store_monitor.h"
@@ -53,6 +54,7 @@ class BackupService {
   net::HttpReply start_job(const std::map<std::string, std::string>& members);
   // With an empty name, it lists all backups.
   aio::Task<net::HttpReply> describe_backups(std::string name, std::optional<std::string> prefix);
+  aio::Task<net::HttpReply> set_pinned(std::string name, bool is_pinned);
 
   struct RestoreSummary {
     std::string backup{};
@@ -69,6 +71,7 @@ class BackupService {
 
   const Parts parts_;
   StoreMonitor monitor_;
+  AccessRecorder access_recorder_;
   std::deque<Job> jobs_;      // Only the last one may be running.
   mutable std::mutex mutex_;  // This guards `last_restore_`.
   RestoreSummary last_restore_;

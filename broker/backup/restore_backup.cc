@@ -11,6 +11,7 @@
 #include "broker/backup/group_offsets.h"
 #include "broker/backup/group_positions.h"
 #include "broker/backup/held_backup.h"
+#include "broker/backup/later_access.h"
 #include "broker/backup/restore_account.h"
 #include "broker/backup/restore_plan.h"
 #include "broker/backup/settings.h"
@@ -44,7 +45,8 @@ class ClusterRestore {
         suspends_retention_(request.suspends_retention) {}
 
   aio::Task<base::Result<>> run(const Contents& contents) {
-    CO_TRY_ASSIGN(const metadata::Records settings, decode_settings(contents.settings));
+    CO_TRY_ASSIGN(const metadata::Records settings,
+                  co_await read_settings_to_restore(job_.bucket, manifest_, contents, job_.progress));
     for (const TopicEntry& source : contents.topics)
       topics_.push_back({&source, source.name, std::string(replication::kRestoreOwnerPrefix) + marker_});
     if (request_.is_dry_run) warn_of_expired_topics();

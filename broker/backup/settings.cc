@@ -30,26 +30,20 @@ constexpr std::size_t kAclsPerRequest = 1000;
 
 // Listeners, keys, throttles and the state of jobs belong to the brokers of one cluster.
 bool is_portable(const kafka::ConfigRecord& config) {
-  static constexpr std::array<std::string_view, 9> kOwnParts = {"listener",
-                                                                "ssl.",
-                                                                "sasl.",
-                                                                "password",
-                                                                "secret",
-                                                                "throttled.rate",
-                                                                "penstock.backup.",
-                                                                "penstock.restore.",
-                                                                "penstock.mirror."};
+  static constexpr std::array<std::string_view, 10> kOwnParts = {"listener",
+                                                                 "penstock.remote.clone.",
+                                                                 "ssl.",
+                                                                 "sasl.",
+                                                                 "password",
+                                                                 "secret",
+                                                                 "throttled.rate",
+                                                                 "penstock.backup.",
+                                                                 "penstock.restore.",
+                                                                 "penstock.mirror."};
   const auto type = static_cast<ResourceType>(config.resource_type);
   if (type != ResourceType::kBroker) return type != ResourceType::kTopic;
   return config.resource_name.empty() &&
          std::ranges::none_of(kOwnParts, [&](std::string_view part) { return config.name.contains(part); });
-}
-
-bool is_setting(const metadata::Record& record) {
-  if (const auto* config = std::get_if<kafka::ConfigRecord>(&record)) return is_portable(*config);
-  return std::holds_alternative<kafka::AccessControlEntryRecord>(record) ||
-         std::holds_alternative<kafka::UserScramCredentialRecord>(record) ||
-         std::holds_alternative<kafka::ClientQuotaRecord>(record);
 }
 
 // Sends a request to the controller through this broker, and checks each row of the response.
@@ -189,10 +183,18 @@ aio::Task<base::Result<>> account_for_settings(ClusterClient& cluster, const met
   co_return base::Result<>{};
 }
 
-base::Result<std::vector<std::string>> capture_settings(const metadata::MetadataImage& image) {
+bool is_setting(const metadata::Record& record) {
+  if (const auto* config = std::get_if<kafka::ConfigRecord>(&record)) return is_portable(*config);
+  return std::holds_alternative<kafka::AccessControlEntryRecord>(record) ||
+         std::holds_alternative<kafka::UserScramCredentialRecord>(record) ||
+         std::holds_alternative<kafka::ClientQuotaRecord>(record);
+}
+
+base::Result<std::vector<std::string>> capture_settings(const metadata::MetadataImage& image,
+                                                        bool (*is_selected)(const metadata::Record&)) {
   std::vector<std::string> settings;
   TRY(metadata::ImageBuilder::take_apart(image, [&](const metadata::Record& record) -> base::Result<> {
-    if (!is_setting(record)) return {};
+    if (!is_selected(record)) return {};
     TRY_ASSIGN(const base::Bytes encoded, metadata::encode_record(record));
     settings.emplace_back(base::as_text(encoded));
     return {};

@@ -13,7 +13,9 @@
 
 namespace penstock::backup {
 
-base::Result<std::vector<std::string>> capture_settings(const metadata::MetadataImage& image);
+bool is_setting(const metadata::Record& record);
+base::Result<std::vector<std::string>> capture_settings(
+    const metadata::MetadataImage& image, bool (*is_selected)(const metadata::Record&) = is_setting);
 // ERRORS: kCorrupt, kUnsupported.
 base::Result<metadata::Records> decode_settings(const std::vector<std::string>& settings);
 

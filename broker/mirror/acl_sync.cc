@@ -15,6 +15,7 @@
 #include "kafka/messages/describe_acls_request.h"
 #include "kafka/messages/describe_acls_response.h"
 #include "kafka/mirror/partition_reader.h"
+#include "kafka/revocation.h"
 
 namespace penstock::mirror {
 
@@ -47,7 +48,8 @@ base::Result<AclSet> acls_of(const base::Result<kafka::DescribeAclsResponse>& re
     for (const auto& acl : resource.acls) {
       const bool is_copied = type == kafka::AclResource::kTopic || type == kafka::AclResource::kGroup ||
                              type == kafka::AclResource::kTransactionalId ||
-                             acl.operation == kIdempotentWrite;
+                             acl.operation == kIdempotentWrite ||
+                             kafka::Revocation::from_acl(acl.principal, resource.resource_name);
       if (is_copied)
         acls.insert({resource.resource_type, resource.resource_name, resource.pattern_type, acl.principal,
                      acl.host, acl.operation, acl.permission_type});

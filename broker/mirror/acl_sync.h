@@ -1,5 +1,5 @@
-// Copies a source's ACLs for topics, groups and transactional IDs. Permissions on the cluster stay behind,
-// except IdempotentWrite. It deletes only the bindings that the mirror has created.
+// Copies a source's ACLs for topics, groups and transactional IDs, and its revocations. Permissions on the
+// cluster stay behind, except IdempotentWrite. It deletes only the bindings that the mirror has created.
 //
 // For a cutover, users revoke permissions in the source, and that must not lock out the applications that
 // have moved. Once a topic is promoted or about to be, only grants follow for it, and for groups and

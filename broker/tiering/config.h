@@ -4,11 +4,15 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <string_view>
 
 #include "base/config.h"
 #include "base/tuning_key.h"
 
 namespace penstock::remote {
+
+inline constexpr std::string_view kCloneLocation = "penstock.remote.clone.location";
 
 struct TieredStorageConfig final : base::ConfigSection {
   base::Key<bool> is_enabled{
@@ -48,6 +52,14 @@ struct TieredStorageConfig final : base::ConfigSection {
       base::Update::kReadOnly,
       "The memory for records and indexes that were downloaded from remote "
       "storage. The broker uses at least 6 MiB."};
+  base::Key<std::string> clone_location{
+      this,
+      kCloneLocation,
+      "",
+      {},
+      base::Update::kClusterWide,
+      "The brokers set this to their store's location if another cluster with their cluster ID uses it. They "
+      "then delete no remote segments there."};
   base::Key<std::int32_t> metadata_partitions{
       this,
       "rlmm.config.remote.log.metadata.topic.num.partitions",

@@ -9,6 +9,7 @@
 #include "base/saturating.h"
 #include "broker/remote/log_inspection.h"
 #include "broker/remote/object_names.h"
+#include "broker/tiering/clone_detector.h"
 #include "broker/tiering/counters.h"
 #include "broker/tiering/logger.h"
 #include "broker/tiering/store_owner.h"
@@ -110,6 +111,7 @@ aio::Task<base::Result<>> SegmentDeleter::delete_each(TopicIdPartition partition
                                                     context_.stopping));
     base::Result<> deleted =
         co_await claim_store(context_.store, context_.cluster_id, context_.stopping, context_.find_uploads);
+    if (deleted) deleted = co_await check_not_clone(context_);
     if (deleted) deleted = permit();
     if (deleted) deleted = co_await delete_segment(partition, deletion);
     context_.limits.deletions.leave();

@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::string_view kOwnerFolder = "tiered-storage-owner/";
 constexpr std::string_view kTakeoverSuffix = ".takeover";
+constexpr std::string_view kHeartbeatInfix = ".broker-";
 constexpr std::string_view kOwnerContent =
     "The name of this object is the ID of a Kafka cluster that may upload and delete tiered segments "
     "here.\n";
@@ -46,18 +47,6 @@ aio::Task<base::Result<>> check_has_uploads(objects::ObjectStore& store, std::ve
           store.location(), uploads.front(), claim));
 }
 
-aio::Task<base::Result<std::set<std::string>>> list_claims(objects::ObjectStore& store,
-                                                           aio::CancelToken cancel) {
-  std::set<std::string> claims;
-  objects::ListRequest request{.prefix = std::string(kOwnerFolder)};
-  do {
-    CO_TRY_ASSIGN(objects::ListPage page, counted(co_await store.list(request, cancel)));
-    for (objects::ObjectInfo& object : page.objects) claims.insert(std::move(object.key));
-    request.page_token = std::move(page.next_page_token);
-  } while (!request.page_token.empty());
-  co_return claims;
-}
-
 std::unexpected<base::Error> owned_by_another(const objects::ObjectStore& store, std::string_view claim,
                                               std::string_view cluster_id) {
   const std::string_view name = claim.substr(kOwnerFolder.size());
@@ -71,13 +60,41 @@ std::unexpected<base::Error> owned_by_another(const objects::ObjectStore& store,
 
 }  // namespace
 
+std::string heartbeat_key(std::string_view cluster_id, std::string_view incarnation_id) {
+  return fmt::format("{}{}{}", owner_key(cluster_id), kHeartbeatInfix, incarnation_id);
+}
+
+bool OwnerObjects::has_claim_of(std::string_view cluster_id) const {
+  const std::string key = owner_key(cluster_id);
+  return claims.contains(key) || claims.contains(key + std::string(kTakeoverSuffix));
+}
+
+aio::Task<base::Result<OwnerObjects>> list_owner_objects(objects::ObjectStore& store,
+                                                         aio::CancelToken cancel) {
+  OwnerObjects listed;
+  objects::ListRequest request{.prefix = std::string(kOwnerFolder)};
+  do {
+    CO_TRY_ASSIGN(objects::ListPage page, counted(co_await store.list(request, cancel)));
+    for (objects::ObjectInfo& object : page.objects) {
+      if (object.key.contains(kHeartbeatInfix)) {
+        listed.heartbeats.emplace(std::move(object.key), object.modified_ms);
+      } else {
+        listed.claims.insert(std::move(object.key));
+      }
+    }
+    request.page_token = std::move(page.next_page_token);
+  } while (!request.page_token.empty());
+  co_return listed;
+}
+
 aio::Task<base::Result<std::optional<std::string>>> check_store_owner(objects::ObjectStore& store,
                                                                       std::string cluster_id,
                                                                       aio::CancelToken cancel,
                                                                       FindUploads find) {
   const std::string key = owner_key(cluster_id);
   const std::string takeover = key + std::string(kTakeoverSuffix);
-  CO_TRY_ASSIGN(std::set<std::string> claims, co_await list_claims(store, cancel));
+  CO_TRY_ASSIGN(OwnerObjects listed, co_await list_owner_objects(store, cancel));
+  std::set<std::string>& claims = listed.claims;
   if (claims.contains(key)) co_return std::nullopt;
   if (claims.erase(takeover) > 0) {
     for (const std::string& other : claims) {
@@ -88,7 +105,7 @@ aio::Task<base::Result<std::optional<std::string>>> check_store_owner(objects::O
   CO_TRY_ASSIGN(KnownUploads uploads, co_await find());
   if (!uploads.has_any) co_return key;
   // Another broker of this cluster may have written the claim and started an upload since the listing.
-  CO_TRY_ASSIGN(claims, co_await list_claims(store, cancel));
+  CO_TRY_ASSIGN(listed, co_await list_owner_objects(store, cancel));
   if (claims.contains(key)) co_return std::nullopt;
   claims.erase(takeover);
   if (!claims.empty()) co_return owned_by_another(store, *claims.begin(), cluster_id);

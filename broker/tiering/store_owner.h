@@ -12,9 +12,13 @@
 //          the store and of the sample.
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/aio/cancel.h"
@@ -23,6 +27,16 @@
 #include "base/objects/object_store.h"
 
 namespace penstock::remote {
+
+struct OwnerObjects {
+  std::set<std::string> claims{};
+  std::map<std::string, std::int64_t> heartbeats{};  // The values are their times. See clone_detector.h.
+
+  bool has_claim_of(std::string_view cluster_id) const;
+};
+aio::Task<base::Result<OwnerObjects>> list_owner_objects(objects::ObjectStore& store,
+                                                         aio::CancelToken cancel);
+std::string heartbeat_key(std::string_view cluster_id, std::string_view incarnation_id);
 
 struct KnownUploads {
   bool has_any = false;               // Unfinished uploads count too.

@@ -9,6 +9,7 @@
 #include "base/objects/check.h"
 #include "base/saturating.h"
 #include "broker/remote/object_names.h"
+#include "broker/tiering/clone_detector.h"
 #include "broker/tiering/counters.h"
 #include "broker/tiering/logger.h"
 #include "broker/tiering/reactor_tier.h"
@@ -88,7 +89,8 @@ struct TieredStorage::Shard {
                 .find_uploads = [&owner, this] { return owner.find_uploads(reactor); }},
         tier(context, tier_limits(parts),
              index < cache_count(parts) ? nullptr : &owner.shards_[index % cache_count(parts)]->tier),
-        tasks(context) {}
+        tasks(context),
+        clones(context, parts.links.writes) {}
 
   aio::Reactor& reactor;
   aio::CancelSource stopping;
@@ -96,6 +98,7 @@ struct TieredStorage::Shard {
   TieringContext context;
   ReactorTier tier;
   TieringTasks tasks;
+  CloneDetector clones;  // It runs only on the first reactor.
   aio::Gate gate;
 };
 
@@ -131,11 +134,13 @@ aio::Task<> TieredStorage::watch(aio::Reactor& home) {
 aio::Task<> TieredStorage::start(aio::Reactor& home) {
   for (const std::unique_ptr<Shard>& shard : shards_) {
     const auto begin = [this, &shard] {
-      shard->tasks.start(
-          std::max<base::Duration>(base::saturating_ms(parts_.config.interval_ms()), kTaskIntervalMin));
+      const auto interval =
+          std::max<base::Duration>(base::saturating_ms(parts_.config.interval_ms()), kTaskIntervalMin);
+      shard->tasks.start(interval);
       if (shard != shards_.front()) return true;
       topic_.start();
       aio::spawn(shard->gate, "object store check", check_store());
+      aio::spawn(shard->gate, "clone detector", shard->clones.run(interval));
       return true;
     };
     co_await aio::run_on(home, shard->reactor, begin);

@@ -10,6 +10,7 @@
 #include "operator/kube/object/conditions.h"
 #include "operator/resources/cluster/fault_tolerance.h"
 #include "operator/resources/cluster/kafka_cluster.h"
+#include "operator/resources/cluster/safeguards.h"
 #include "operator/resources/desired/build_json.h"
 #include "operator/resources/schema/pod_template.h"
 #include "operator/resources/values/quantity.h"
@@ -32,6 +33,14 @@ ItemOutcome missing_unless(bool is_met, std::string detail) {
 
 ItemOutcome unreadable_input(std::string_view what, const base::Error& error) {
   return {State::kUnknown, fmt::format("failed to read {}: {}", what, error.what())};
+}
+
+ItemOutcome outcome_of_condition(const Inputs& inputs, const std::string& type) {
+  const Json& condition = kube::find_condition(inputs.cluster, type);
+  const std::string status = kube::text_at(condition, "/status");
+  if (status == "True") return {};
+  if (status == "False") return {State::kMissing, type + " is False: " + kube::text_at(condition, "/reason")};
+  return {State::kUnknown, kube::text_at(condition, "/message", "the status lacks the condition " + type)};
 }
 
 bool json_list_has(const Json& list, const Json& value) {
@@ -209,18 +218,15 @@ ItemOutcome authorization_item(const KafkaCluster& cluster, const Inputs&) {
   return missing_unless(cluster.security.has_authorizer, "spec.authorization is not set");
 }
 
+ItemOutcome network_policy_item(const KafkaCluster& cluster, const Inputs& inputs) {
+  if (cluster.has_network_policy == false) return {State::kUnknown, "spec.networkPolicy is None"};
+  return outcome_of_condition(inputs, resources::kNetworkPolicyEnforced);
+}
+
 ItemOutcome deletion_protection_item(const KafkaCluster&, const Inputs& inputs) {
   if (!kube::flag_at(inputs.cluster, "/spec/deletionProtection"))
     return {State::kMissing, "spec.deletionProtection is not true"};
-  for (const auto* object : {&inputs.protection_policy, &inputs.protection_binding}) {
-    if (object->has_value()) continue;
-    if (object->error().code() != base::Errc::kNotFound)
-      return unreadable_input("the admission policy", object->error());
-    return {State::kMissing, "the ValidatingAdmissionPolicy or its binding is not installed"};
-  }
-  const Json& binding = kube::object_at(*inputs.protection_binding, "/spec");
-  return missing_unless(json_list_has(kube::list_at(binding, "/validationActions"), "Deny"),
-                        "the ValidatingAdmissionPolicyBinding lacks the action Deny");
+  return outcome_of_condition(inputs, resources::kDeletionProtected);
 }
 
 // Without the PrometheusRule CRD the result is unknown, because Prometheus may load the alerts from a file.
@@ -239,13 +245,7 @@ ItemOutcome alerts_item(const KafkaCluster&, const Inputs& inputs) {
 ItemOutcome backups_item(const KafkaCluster& cluster, const Inputs& inputs) {
   if (!cluster.backups || cluster.backups->schedule.empty())
     return {State::kMissing, "spec.backups.schedule is not set"};
-  const Json& health = kube::find_condition(inputs.cluster, "BackupsHealthy");
-  const std::string status = kube::text_at(health, "/status");
-  if (status == "True") return {};
-  if (status == "False")
-    return {State::kMissing, "BackupsHealthy is False: " + kube::text_at(health, "/reason")};
-  return {State::kUnknown,
-          kube::text_at(health, "/message", "the status lacks the condition BackupsHealthy")};
+  return outcome_of_condition(inputs, "BackupsHealthy");
 }
 
 struct ChecklistItem {
@@ -272,6 +272,7 @@ constexpr ChecklistItem kChecklistItems[] = {
     {"tls", tls_item, "Enable TLS on every listener."},
     {"authentication", authentication_item, "Require authentication on every listener."},
     {"authorization", authorization_item, "Enforce ACLs with spec.authorization."},
+    {"network-policy", network_policy_item, "Use a network plugin that enforces NetworkPolicies."},
     {"deletion-protection", deletion_protection_item,
      "Set spec.deletionProtection, and install its admission policy."},
     {"alerts", alerts_item, "Install the alerts."},

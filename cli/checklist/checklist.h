@@ -18,8 +18,6 @@ struct Inputs {
   nlohmann::json cluster;
   base::Result<nlohmann::json> pvcs;
   base::Result<nlohmann::json> storage_classes;
-  base::Result<nlohmann::json> protection_policy;
-  base::Result<nlohmann::json> protection_binding;
   base::Result<nlohmann::json> prometheus_rules;
 };
 

@@ -15,12 +15,6 @@ namespace {
 
 constexpr kube::Kind kStorageClassKind{"storage.k8s.io", "v1", "StorageClass", "storageclasses"};
 constexpr kube::Kind kPrometheusRuleKind{"monitoring.coreos.com", "v1", "PrometheusRule", "prometheusrules"};
-constexpr kube::Kind kAdmissionPolicyKind{"admissionregistration.k8s.io", "v1", "ValidatingAdmissionPolicy",
-                                          "validatingadmissionpolicies"};
-constexpr kube::Kind kAdmissionBindingKind{"admissionregistration.k8s.io", "v1",
-                                           "ValidatingAdmissionPolicyBinding",
-                                           "validatingadmissionpolicybindings"};
-constexpr const char* kProtectionPolicyName = "penstock-deletion-protection";
 
 aio::Task<base::Result<>> read_checklist_inputs(InKube kube, std::string name, Inputs& inputs) {
   CO_TRY_ASSIGN(inputs.cluster, co_await find_cluster(kube, std::move(name)));
@@ -29,8 +23,6 @@ aio::Task<base::Result<>> read_checklist_inputs(InKube kube, std::string name, I
   const kube::Selection all{};
   inputs.pvcs = co_await kube.client.list(kube::kPersistentVolumeClaimKind, own);
   inputs.storage_classes = co_await kube.client.list(kStorageClassKind, all);
-  inputs.protection_policy = co_await kube.client.get(kAdmissionPolicyKind, "", kProtectionPolicyName);
-  inputs.protection_binding = co_await kube.client.get(kAdmissionBindingKind, "", kProtectionPolicyName);
   inputs.prometheus_rules = co_await kube.client.list(kPrometheusRuleKind, all);
   co_return base::Result<>();
 }

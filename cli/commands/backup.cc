@@ -397,6 +397,8 @@ Task<Result<Outcome>> delete_job(BackupSession& session, JobRequest request) {
   }
   if (kube::flag_at(resource, "/spec/pinned"))
     co_return backups::failed_outcome("Pinned", "its KafkaBackup is pinned. Set spec.pinned to false first");
+  if (!backup.is_null() && kube::flag_at(resource, "/status/pinned"))
+    co_return backups::failed_outcome("Pinned", "the operator has not removed its pin yet. Try again");
   const std::string recorded = kube::text_at(resource, "/status/location");
   if (backup.is_null() && !recorded.empty()) {
     CO_TRY_ASSIGN(const Json cluster, co_await session.cluster());

@@ -78,6 +78,8 @@ Result<Named> read_entity_names(const Options& options) {
       options.has("entity-type") || options.has("entity-name") || options.has("entity-default");
   auto name = options.values("entity-name").begin();
   for (const std::string& option : options.order()) {
+    if (option == "entity-name" && name->empty() && options.has("alter"))
+      return refuse("--entity-name cannot be empty. Use --entity-default to change the defaults.");
     if (option == "entity-name") named.names.push_back(*name++);
     if (option == "entity-default") named.names.emplace_back();
   }
@@ -86,6 +88,9 @@ Result<Named> read_entity_names(const Options& options) {
     const std::string defaults = fmt::format("{}-defaults", entity.option);
     if (!options.has(entity.option) && !options.has(defaults)) continue;
     is_flagged = true;
+    // An unset shell variable must not select all brokers or users.
+    if (options.has("alter") && options.value_or(entity.option, "unset").empty())
+      return refuse(fmt::format("--{} cannot be empty", entity.option));
     named.types.emplace_back(entity.type);
     named.names.push_back(options.value_or(entity.option, ""));
     if (options.has(entity.option) && options.has(defaults))

@@ -160,10 +160,7 @@ std::string usage_instructions(const LocalHome& home, const StartPlan& plan, con
   if (plan.is_secure) {
     text = fmt::format(
         "Kafka is at localhost:{0}, with {7}. The password of the user admin {8} in\n"
-        "{1}. A Java client needs only client.properties from there.\n"
-        "Warning: the local Kubernetes API has no authentication, so every user of this machine can read "
-        "the\n"
-        "password. Use this cluster only for development.\n\n"
+        "{1}. A Java client needs only client.properties from there.\n\n"
         "  echo hello | kcat -F {2} -P -t {3}\n"
         "  kcat -F {2} -C -t {3} -e\n"
         "  {4}{5} --command-config {6} --list\n",

@@ -24,6 +24,8 @@ inline constexpr std::string_view kHistoryFolder = "history/";
 inline constexpr std::string_view kDataFolder = "data/";
 inline constexpr std::string_view kLockFolder = "locks/";
 inline constexpr std::string_view kRestoreFolder = "restores/";
+inline constexpr std::string_view kPinFolder = "pins/";
+inline constexpr std::string_view kAccessFolder = "access/";
 // An object here says that a backup or a deletion may have left unreferenced objects.
 inline constexpr std::string_view kUnfinishedFolder = "unfinished/";
 

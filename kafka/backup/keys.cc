@@ -9,7 +9,8 @@ bool is_backup_key(std::string_view key) {
   static const RE2 kKeys(fmt::format(R"((metadata|history|unfinished|manifests/{name})/{id})"
                                      R"(|data/[\w-]+/\d+/({id}-\d+\.index|\d+-{id}-\d+-\d+\.log)(\.damaged)?)"
                                      R"(|locks/[a-z]+-{id}(-[0-9a-f]+)?)"
-                                     R"(|restores/{name}/[0-9a-f]{{64}})",
+                                     R"(|restores/{name}/[0-9a-f]{{64}}|pins/{name})"
+                                     R"(|access/[0-9a-f]{{64}}/{id}-[0-9a-f]{{64}})",
                                      fmt::arg("id", R"(\d{13,}-[0-9a-f]{16})"),
                                      fmt::arg("name", "[a-z0-9.-]+")));
   return RE2::FullMatch(re2::StringPiece(key.data(), key.size()), kKeys);
@@ -21,7 +22,7 @@ bool is_key_of_nested_prefix(std::string_view key) {
     if (is_backup_key(key.substr(at + kFolder.size()))) return true;
   }
   static const RE2 kOtherKeys(R"(/([\w.-]+-[\w-]{22}/\d+/\d{20}-[\w-]{22}\.(log|indexes|rsm-manifest))"
-                              R"(|tiered-storage-owner/[\w%-]+|\.penstock-check-[0-9a-f]{16})$)");
+                              R"(|tiered-storage-owner/[\w%.-]+|\.penstock-check-[0-9a-f]{16})$)");
   return RE2::PartialMatch(re2::StringPiece(key.data(), key.size()), kOtherKeys);
 }
 

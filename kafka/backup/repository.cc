@@ -11,6 +11,7 @@
 #include "kafka/backup/keys.h"
 #include "kafka/backup/lock.h"
 #include "kafka/backup/partition_tasks.h"
+#include "kafka/backup/pins.h"
 #include "kafka/backup/restore_hold.h"
 #include "kafka/backup/sweep.h"
 
@@ -100,6 +101,7 @@ aio::Task<base::Result<>> delete_locked(Bucket& bucket, Lock& lock, std::string 
                                         std::vector<std::string> manifests, std::string id,
                                         Progress& progress) {
   if (!manifests.empty()) {
+    CO_TRY(co_await check_not_pinned(bucket, name));
     CO_TRY(co_await check_not_held(bucket, lock, std::move(name)));
     // A full bucket must not prevent the deletion that frees space, so a failure is ignored.
     std::ignore = co_await bucket.put(std::string(kUnfinishedFolder) + id, base::as_bytes(id));

@@ -53,8 +53,8 @@ aio::Task<base::Result<Contents>> read_backup(Bucket& bucket, const Manifest& ma
 aio::Task<base::Result<Manifest>> verify_backup(Bucket& bucket, std::string name, Progress& progress);
 
 // Deletes the manifest, and then every object that no other backup needs. It succeeds if there is no such
-// backup, so repeating it completes an interrupted deletion. It fails with kConflict while a restore holds
-// the backup.
+// backup, so repeating it completes an interrupted deletion. It fails with kConflict while the backup is
+// pinned or a restore holds it.
 aio::Task<base::Result<>> delete_backup(Bucket& bucket, std::string name, base::Random& random,
                                         Progress& progress);
 

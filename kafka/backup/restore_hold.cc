@@ -27,22 +27,17 @@ aio::Task<base::Result<>> refuse_held(Bucket& bucket, std::string name, std::str
 
 }  // namespace
 
-RestoreHold::RestoreHold(Bucket& bucket, std::string backup, std::string holder)
-    : bucket_(bucket),
-      backup_(std::move(backup)),
-      holder_(std::move(holder)),
-      key_(fmt::format("{}{}/{}", kRestoreFolder, backup_, digest_of(base::as_bytes(holder_)))) {}
-
-aio::Task<base::Result<>> RestoreHold::acquire() {
-  CO_TRY(co_await bucket_.put(key_, base::as_bytes(holder_)));
-  CO_TRY_ASSIGN(const auto own, co_await bucket_.list(key_));
+aio::Task<base::Result<>> protect_from_deletion(Bucket& bucket, std::string backup, std::string key,
+                                                std::string content) {
+  CO_TRY(co_await bucket.put(key, base::as_bytes(content)));
+  CO_TRY_ASSIGN(const auto own, co_await bucket.list(key));
   if (own.empty()) {
     co_return base::fail(base::Errc::kIo, fmt::format("the object {} was written, but is not listed",
-                                                      bucket_.location_of(key_)));
+                                                      bucket.location_of(key)));
   }
-  CO_TRY_ASSIGN(auto listed, co_await bucket_.list(std::string(kLockFolder)));
+  CO_TRY_ASSIGN(auto listed, co_await bucket.list(std::string(kLockFolder)));
   const auto locks = held_locks(std::move(listed), own.front().modified_ms);
-  const std::string suffix = deletion_suffix(backup_);
+  const std::string suffix = deletion_suffix(backup);
   const auto deletion = std::ranges::find_if(
       locks, [&](const objects::ObjectInfo& lock) { return lock.key.ends_with(suffix); });
   if (deletion == locks.end()) co_return base::Result<>{};
@@ -50,7 +45,17 @@ aio::Task<base::Result<>> RestoreHold::acquire() {
       base::Errc::kConflict,
       fmt::format("a deletion of the backup {} is running and holds the lock {}{}; if it was "
                   "interrupted, the lock expires within 10 minutes",
-                  backup_, bucket_.location_of(kLockFolder), deletion->key));
+                  backup, bucket.location_of(kLockFolder), deletion->key));
+}
+
+RestoreHold::RestoreHold(Bucket& bucket, std::string backup, std::string holder)
+    : bucket_(bucket),
+      backup_(std::move(backup)),
+      holder_(std::move(holder)),
+      key_(fmt::format("{}{}/{}", kRestoreFolder, backup_, digest_of(base::as_bytes(holder_)))) {}
+
+aio::Task<base::Result<>> RestoreHold::acquire() {
+  return protect_from_deletion(bucket_, backup_, key_, holder_);
 }
 
 aio::Task<> RestoreHold::release() {

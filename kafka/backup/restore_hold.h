@@ -15,6 +15,11 @@
 
 namespace penstock::backup {
 
+// Writes the object `key`, for which every later deletion of the backup looks.
+// ERRORS: kConflict if a deletion of the backup is running, and those of the bucket.
+aio::Task<base::Result<>> protect_from_deletion(Bucket& bucket, std::string backup, std::string key,
+                                                std::string content);
+
 class RestoreHold {
  public:
   // `holder` describes the restoring cluster, and is the same in each of its attempts.

@@ -27,6 +27,7 @@ class Sweep {
     CO_TRY(co_await load_references(""));
     for (const std::string_view folder : {kDataFolder, kHistoryFolder, kMetadataFolder, kUnfinishedFolder})
       CO_TRY(co_await sweep_folder(std::string(folder)));
+    if (manifests_.empty()) CO_TRY(co_await sweep_folder(std::string(kAccessFolder)));
     if (refused_count_ > 0)
       progress_.warn(
           fmt::format("The store refused to delete {} of the unreferenced objects. The next backup or "

@@ -140,6 +140,12 @@ class VariableResolver {
     const std::string path(separator == rest.npos ? "" : rest.substr(0, separator));
     const std::string key(separator == rest.npos ? rest : rest.substr(separator + 1));
     TRY_ASSIGN(Lookup found, look_up(provider->second, path, key));
+    if (!found.value && config.ends_with("sasl.jaas.config")) {
+      return fail(
+          Errc::kInvalidArgument,
+          fmt::format("config provider {} did not resolve a variable, whose text could become a password: {}",
+                      provider->first, found.why_missing));
+    }
     if (!found.value && can_warn()) {
       result_.warnings.push_back(fmt::format(
           "Config provider {} did not resolve a variable in {}, so its text is used as the value: {}",

@@ -29,8 +29,8 @@ struct ResolvedConfigs {
 
 // Resolves the variables of the providers that config.providers lists, and removes the config.providers.*
 // settings. Inserted values are not scanned for variables.
-// ERRORS: kUnsupported for any other provider class; kInvalidArgument; kLimitExceeded; those of reading a
-// file.
+// ERRORS: kUnsupported for any other provider class; kInvalidArgument, also for a variable without a value in
+// a JAAS config; kLimitExceeded; those of reading a file.
 base::Result<ResolvedConfigs> resolve_config_providers(base::Properties& properties);
 
 }  // namespace penstock::kafka

@@ -117,6 +117,8 @@ class BrokerAdmin {
   virtual aio::Task<base::Result<BrokerProcess>> describe_broker(AdminPort port) = 0;
   // At its monitor port, which answers whatever its keys are.
   virtual aio::Task<base::Result<TlsInUse>> describe_tls(std::string host) = 0;
+  // Returns whether a TCP connection succeeds within a second.
+  virtual aio::Task<bool> accepts_connections(std::string host, int port) = 0;
   // Where it runs, from now on and after its restarts; empty for nowhere special. kConflict: its config says
   // it.
   virtual aio::Task<base::Result<>> set_rack(AdminPort port, std::string rack) = 0;

@@ -128,7 +128,9 @@ aio::Task<Result<HttpBrokerAdmin::Reply>> HttpBrokerAdmin::call(AdminPort port, 
                                                                 std::optional<std::uint16_t> other_port) {
   const std::uint16_t number = other_port.value_or(port_);
   const base::MonoTime deadline =
-      reactor_.now() + (target.starts_with("/v1/backups") ? kBucketCallTimeout : kCallTimeout);
+      reactor_.now() + (target.starts_with("/v1/backups") || target.starts_with("/v1/backup-pins")
+                            ? kBucketCallTimeout
+                            : kCallTimeout);
   const std::string host = port.host.contains(':') ? "[" + port.host + "]" : port.host;
   const std::string where = host + ":" + std::to_string(number) + " " + method + " " + target;
   const bool has_keys = nodes_ != nullptr && !port.keys_of.empty();
@@ -164,6 +166,12 @@ aio::Task<Result<BrokerProcess>> HttpBrokerAdmin::describe_broker(AdminPort port
   co_return BrokerProcess{field(object, "id", -1), field(object, "epoch", std::int64_t{-1}),
                           read_disk(object), read_throttled(object),
                           field(object, "followersServed", std::int64_t{-1})};
+}
+
+aio::Task<bool> HttpBrokerAdmin::accepts_connections(std::string host, int port) {
+  const auto opened =
+      co_await transport_.connect(host, static_cast<std::uint16_t>(port), reactor_.now() + base::seconds(1));
+  co_return opened.has_value();
 }
 
 aio::Task<Result<TlsInUse>> HttpBrokerAdmin::describe_tls(std::string host) {

@@ -15,7 +15,7 @@ class NodeDialer;
 class HttpBrokerAdmin final : public BrokerAdmin {
  public:
   static constexpr base::Duration kCallTimeout = base::seconds(3);
-  // This timeout applies to /v1/backups, for which the broker reads from the bucket.
+  // This timeout applies to the routes for which the broker waits for the bucket.
   static constexpr base::Duration kBucketCallTimeout = base::seconds(60);
   static constexpr std::size_t kReplyBytesMax = 1 << 20;
 
@@ -27,6 +27,7 @@ class HttpBrokerAdmin final : public BrokerAdmin {
   aio::Task<base::Result<ClusterView>> describe_cluster(AdminPort port) override;
   aio::Task<base::Result<BrokerProcess>> describe_broker(AdminPort port) override;
   aio::Task<base::Result<TlsInUse>> describe_tls(std::string host) override;
+  aio::Task<bool> accepts_connections(std::string host, int port) override;
   aio::Task<base::Result<StopAnswer>> reserve_stop(AdminPort port, std::int32_t broker,
                                                    std::string holder) override;
   aio::Task<base::Result<>> release_stop(AdminPort port, std::int32_t broker) override;

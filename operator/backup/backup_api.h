@@ -22,6 +22,7 @@ class BackupApi {
   aio::Task<base::Result<kube::Json>> list_backups() const;
   // Returns null only if the bucket proves that the backup is absent.
   aio::Task<base::Result<kube::Json>> find_backup(std::string name) const;
+  aio::Task<base::Result<kube::Json>> set_pinned(std::string name, bool is_pinned) const;
   aio::Task<base::Result<kube::Json>> list_jobs() const;
   aio::Task<base::Result<kube::Json>> start_job(kube::Json request) const;
 

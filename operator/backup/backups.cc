@@ -5,16 +5,43 @@
 
 #include "operator/backup/backup_context.h"
 #include "operator/backup/verify_schedule.h"
+#include "operator/controller/report.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/resources/backup/kafka_backup.h"
 
 namespace penstock::reconcile {
 namespace {
 
+constexpr base::Duration kPinRetryInterval = base::seconds(30);
+
+bool needs_pin_change(const Json& backup, const resources::BackupStatus& status) {
+  return status.state == resources::WorkState::kCompleted &&
+         status.is_pinned != resources::parse_backup_spec(backup).is_pinned;
+}
+
+// Makes the pin in the bucket follow spec.pinned. A failure must not keep the other backups from their work.
+aio::Task<base::Result<>> reconcile_pin(BackupContext& context, SeenBackup& backup) {
+  const auto broker = co_await choose_backup_broker(context, "");
+  if (!broker && broker.error().severity != Severity::kBlocked) context.requeue_in(kPinRetryInterval);
+  if (!broker || broker->location != backup.status().location) co_return base::Result<>();
+  const bool is_pinned = backup.spec().is_pinned;
+  if (const auto done = co_await broker->api.set_pinned(kube::name_of(*backup), is_pinned); !done) {
+    context.requeue_in(kPinRetryInterval);
+    Finding warning{Severity::kWarning, "PinNotStored",
+                    "Failed to change the pin in the bucket: " + done.error().what()};
+    co_await tell(context.deps, *backup, std::move(warning), context.wall_ms);
+    co_return base::Result<>();
+  }
+  Json status = kube::object_at(*backup, "/status");
+  status["pinned"] = is_pinned;
+  CO_TRY(co_await write_backup_status(context, backup, std::move(status), std::nullopt));
+  co_return base::Result<>();
+}
+
 bool needs_backup_reconcile(const Json& backup, const resources::BackupStatus& status) {
   const bool is_held = has_finalizer(backup, kBackupFinalizer);
   if (kube::is_being_deleted(backup)) return is_held;
-  return resources::is_unfinished(status.state) ||
+  return resources::is_unfinished(status.state) || needs_pin_change(backup, status) ||
          is_held != resources::parse_backup_spec(backup).deletes_backup ||
          status.observed_generation != kube::read_meta(backup).generation;
 }
@@ -27,6 +54,7 @@ aio::Task<base::Result<>> reconcile_one_backup(BackupContext& context, SeenBacku
   backup.replace(std::move(seen));
   if (resources::is_unfinished(backup.status().state))
     co_return co_await take_backup(context, std::move(backup));
+  if (needs_pin_change(*backup, backup.status())) CO_TRY(co_await reconcile_pin(context, backup));
   if (needs_verification(*backup, backup.status(), context.verify_request()))
     co_return co_await verify_backup(context, std::move(backup));
   // The result is final, so only the generation that it reflects changes.

@@ -131,6 +131,10 @@ aio::Task<base::Result<bool>> delete_from_bucket(BackupContext& context, const B
     CO_TRY_ASSIGN(const bool is_current,
                   co_await is_still_there(context.deps, kube::kKafkaBackupKind, *backup));
     if (!is_current) co_return false;
+    if (backup.status().is_pinned && !backup.spec().is_pinned) {
+      CO_TRY(co_await broker.api.set_pinned(name, false));
+      status["pinned"] = false;
+    }
   }
   Json request = {{"action", "Delete"}, {"backup", name}};
   const JobOutcome job = co_await advance_job(broker.api, std::move(request), status, context.wall_ms);

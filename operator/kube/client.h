@@ -75,6 +75,9 @@ class KubeClient {
   // JSON merge patch (RFC 7386). `subresource`: empty, "status" or "scale".
   virtual aio::Task<base::Result<Json>> merge_patch(Kind kind, std::string ns, std::string name, Json patch,
                                                     std::string subresource) = 0;
+  // Does the same with dryRun=All, so the server checks the patch and stores nothing.
+  virtual aio::Task<base::Result<Json>> dry_run_patch(Kind kind, std::string ns, std::string name, Json patch,
+                                                      std::string subresource) = 0;
   // Success when it is gone or on its way.
   virtual aio::Task<base::Result<>> remove(Kind kind, std::string ns, std::string name,
                                            DeleteOptions options) = 0;

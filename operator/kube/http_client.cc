@@ -272,6 +272,13 @@ aio::Task<Result<Json>> HttpKubeClient::merge_patch(Kind kind, std::string ns, s
   co_return co_await call_json(merge_patch_call(kind, ns, name, patch, subresource));
 }
 
+aio::Task<Result<Json>> HttpKubeClient::dry_run_patch(Kind kind, std::string ns, std::string name, Json patch,
+                                                      std::string subresource) {
+  HttpCall call = merge_patch_call(kind, ns, name, patch, subresource);
+  call.target += "&dryRun=All";
+  co_return co_await call_json(std::move(call));
+}
+
 aio::Task<Result<>> HttpKubeClient::remove(Kind kind, std::string ns, std::string name,
                                            DeleteOptions options) {
   auto done = co_await call_json(remove_call(kind, ns, name, options));

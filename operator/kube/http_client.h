@@ -55,6 +55,8 @@ class HttpKubeClient final : public KubeClient {
                                   WatchCallback callback, aio::CancelToken cancel) override;
   aio::Task<base::Result<Json>> create(Kind kind, Json object) override;
   aio::Task<base::Result<Json>> apply(Kind kind, Json object, ApplyOptions options) override;
+  aio::Task<base::Result<Json>> dry_run_patch(Kind kind, std::string ns, std::string name, Json patch,
+                                              std::string subresource) override;
   aio::Task<base::Result<Json>> merge_patch(Kind kind, std::string ns, std::string name, Json patch,
                                             std::string subresource) override;
   aio::Task<base::Result<>> remove(Kind kind, std::string ns, std::string name,

@@ -9,6 +9,7 @@
 #include "operator/kube/object/conditions.h"
 #include "operator/local/fields.h"
 #include "operator/local/node_ports.h"
+#include "operator/resources/cluster/safeguards.h"
 #include "operator/resources/schema/schema.h"
 #include "operator/resources/schema/validation.h"
 
@@ -205,6 +206,10 @@ base::Result<ObjectPtr> Objects::update(const Kind& kind, const std::string& ns,
     return base::fail(Errc::kConflict,
                       described(kind, name) + " has a different UID: it was deleted and recreated");
   if (options.subresource == "status") {
+    // The operator's test of the deletion protection gets the response of the admission policy.
+    if (options.is_dry_run &&
+        number_at(object, "/status/observedGeneration", 0) == resources::kProtectionProbeGeneration)
+      return base::fail(Errc::kPermissionDenied, resources::kProtectionProbeDenial);
     Json merged = *old;
     merged["status"] = value_at(object, "/status");
     object = std::move(merged);

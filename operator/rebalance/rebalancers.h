@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "operator/kube/object/conditions.h"
 #include "operator/rebalance/move_lock.h"
 #include "operator/rebalance/progress_damper.h"
 #include "operator/rebalance/rebalancer.h"
@@ -29,6 +30,12 @@ class Rebalancers {
     std::int64_t interval_ms = 0;
   };
 
+  // This is the latest result of a test in cluster/steps/safeguards.cc.
+  struct Probe {
+    kube::Condition condition;
+    std::int64_t at_ms = 0;
+  };
+
   struct Entry {
     explicit Entry(aio::Reactor* reactor) : engine(reactor) {}
 
@@ -40,6 +47,8 @@ class Rebalancers {
     std::int64_t generation = 0;
     std::optional<std::int64_t> min_isrs_checked_at_ms;
     Assessment assessment;
+    std::optional<Probe> protection_probe;
+    std::optional<Probe> network_probe;
     // These are null until a step needs them. See cluster/volume_memory.h and topic/topic_limits.cc.
     std::shared_ptr<VolumeMemory> volumes;
     std::shared_ptr<PartitionCounts> partition_counts;

@@ -25,6 +25,7 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     // However wrong the resource is: what keeps the data must not wait.
     {"PVC owners", reconcile_claim_owners},
     {"CA owners", reconcile_authority_owners},
+    {"deletion protection", check_deletion_protection},
     // Nothing that runs is touched for the sake of a resource that is wrong.
     {"validate", validate_cluster},
     // Before anything that adopts restored objects, starts a pod or dials one.
@@ -102,6 +103,8 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"balancing", reconcile_balancing},
     {"throttles", remove_move_throttles},
     {"cluster defaults", reconcile_cluster_defaults},
+    // This is last, because it waits for a connection to time out.
+    {"network policy test", check_network_policy},
 });
 
 // What goes on while a listener lacks something, so that the pods stay as they are.

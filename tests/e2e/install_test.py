@@ -85,6 +85,7 @@ class InstallTest(NamespaceTest):
     def protect(self):
         self.patch("kafkacluster", "demo", {"deletionProtection": True})
         wait_until(self.is_protected, 30, "the policy has effect")
+        self.kubectl("wait", "--for=condition=DeletionProtected", "kafkacluster/demo", "--timeout=90s")
 
     def unprotect(self):
         self.patch("kafkacluster", "demo", {"deletionProtection": False})

@@ -55,6 +55,7 @@ class NetworkPolicyTest(NamespaceTest):
         self.expect_open(Client(self.namespace, "demo-1"), BROKER_PORTS)
         self.expect_open(neighbor, {PLAIN, SECURE})
         self.expect_open(outsider, {SECURE})
+        self.kubectl("wait", "--for=condition=NetworkPolicyEnforced", "kafkacluster/demo", "--timeout=90s")
         self.expect_open(prometheus, {SECURE})
         self.expect_open(start_client(self, self.other, "collector", {"penstock.dev/collects-metrics": "true"}), {SECURE})
         self.expect_open(start_client(self, self.namespace, "collector", {"penstock.dev/collects-metrics": "true"}),

@@ -7,7 +7,7 @@ import tempfile
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
-from kubernetes import READY_SECONDS, kubectl, records, wait_until
+from kubernetes import READY_SECONDS, condition, kubectl, records, wait_until
 from production import ZONE, ProductionTest, diagnostics, install_with_helm, labeled, wait_for
 
 AS_TEAM = ("--kafka-user", "shop/shop.api")
@@ -24,6 +24,7 @@ class InstallationChecks:
         for target in ("kafkacluster/demo", "pvc/data-demo-0", "namespace/kafka"):
             done = self.kubectl("delete", "--dry-run=server", "--wait=false", target, check=False)
             self.assertIn("is protected from deletion", done.stderr, target)
+        wait_for("kafka", "kafkacluster/demo", condition="DeletionProtected")
 
     def test_a_backup_completes(self):
         wait_for("kafka", "kafkacluster/demo", condition="ObjectStorageReady")
@@ -53,7 +54,7 @@ class KubectlTest(InstallationChecks, ProductionTest):
         self.apply(labeled("penstock.dev/v1alpha1", "KafkaBackup", "checklist", spec={"clusterRef": {"name": "demo"}}))
         wait_for("kafka", "kafkabackup/checklist")
         wait_for("kafka", "kafkacluster/demo", condition="BackupsHealthy")
-        expected = {"separate-nodes": "missing", "zones": "missing", "alerts": "unknown"}
+        expected = {"separate-nodes": "missing", "zones": "missing", "network-policy": "missing", "alerts": "unknown"}
         storage_class = self.get("pvc", "data-demo-0")["spec"]["storageClassName"]
         if not self.get("storageclass", storage_class).get("allowVolumeExpansion"):
             expected["volume-expansion"] = "missing"
@@ -76,6 +77,28 @@ class KubectlTest(InstallationChecks, ProductionTest):
         self.plugin("produce", "billing.invoices", stdin="admin\n")
         self.assertRegex(self.plugin(*consume, *AS_TEAM, status=1).stderr, "(?i)authoriz")
         self.assertEqual(self.plugin(*consume).stdout, "admin\n")
+
+    def test_a_password_is_read_only_from_a_secret_that_is_meant_for_it(self):
+        self.kubectl("create", "secret", "generic", "database", "--from-literal=password=a-password-of-another-system")
+        source = {"type": "ScramSha512", "passwordSecretRef": {"name": "database", "key": "password"}}
+        self.apply(labeled("penstock.dev/v1alpha1", "KafkaUser", "reader", spec={"clusterRef": {"name": "demo"}, "authentication": source}))
+        wait_until(lambda: condition(self.get("kafkauser", "reader"), "Ready").get("reason") == "NoPassword", READY_SECONDS, diagnostics)
+        self.assertNotEqual(self.kubectl("get", "secret", "reader", check=False).returncode, 0)
+        self.kubectl("label", "secret", "database", "penstock.dev/password-source=true")
+        wait_for("kafka", "kafkauser/reader")
+
+    def test_other_users_cannot_read_the_data_files(self):
+        volume = self.get("pv", self.get("pvc", "data-demo-0")["spec"]["volumeName"])["spec"]
+        data = pathlib.Path((volume.get("hostPath") or volume["local"])["path"]) / "data"
+        files = [data / "meta.properties", *data.glob("__cluster_metadata-0/*.log")]
+        self.assertEqual([path for path in files if path.stat().st_mode & 0o007], [])
+
+    def test_a_pod_label_opens_the_metrics_only_in_the_own_namespace(self):
+        rules = self.get("networkpolicy", "demo")["spec"]["ingress"]
+        peers = [peer for rule in rules if rule["ports"][0]["port"] == 9404 for peer in rule["from"]]
+        selectors = [peer["namespaceSelector"] for peer in peers if "namespaceSelector" in peer]
+        self.assertCountEqual([key for selector in selectors for key in selector["matchLabels"]],
+                              ["penstock.dev/collects-metrics", "kubernetes.io/metadata.name"])
 
     def grant(self, role, *rule):
         self.kubectl("create", "role", role, *rule)

@@ -145,6 +145,14 @@ class FakeKube final : public kube::KubeClient {
     CO_TRY(end_write());
     co_return stored;
   }
+  aio::Task<base::Result<Json>> dry_run_patch(kube::Kind kind, std::string ns, std::string name, Json,
+                                              std::string) override {
+    CO_TRY(check_alive());
+    if (has_protection_policy)
+      co_return base::fail(base::Errc::kPermissionDenied, "denied request: DeletionProtectionProbe");
+    co_return find(kind, ns, name);
+  }
+  bool has_protection_policy = true;
   aio::Task<base::Result<>> remove(kube::Kind kind, std::string ns, std::string name,
                                    kube::DeleteOptions options) override {
     CO_TRY(check_alive());

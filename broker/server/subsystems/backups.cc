@@ -166,6 +166,8 @@ void BackupSubsystem::add_routes(AdminRoutes& routes) {
   add("GET", "/v1/object-storage", &BackupSubsystem::describe_store);
   add("GET", "/v1/backups", &BackupSubsystem::describe_backups);
   add("GET", "/v1/backups/*", &BackupSubsystem::describe_backups);
+  add("PUT", "/v1/backup-pins/*", &BackupSubsystem::set_pinned);
+  add("DELETE", "/v1/backup-pins/*", &BackupSubsystem::set_pinned);
   add("GET", "/v1/backup-contents/*", &BackupSubsystem::describe_contents);
   add("GET", "/v1/backup-jobs", &BackupSubsystem::answer_jobs);
   add("POST", "/v1/backup-jobs", &BackupSubsystem::answer_jobs);
@@ -187,6 +189,11 @@ aio::Task<net::HttpReply> BackupSubsystem::describe_backups(net::HttpRequest req
   const std::string name(
       base::trim_start(net::path_of(request).substr(std::string_view("/v1/backups").size()), "/"));
   co_return co_await service_->describe_backups(name, *prefix);
+}
+
+aio::Task<net::HttpReply> BackupSubsystem::set_pinned(net::HttpRequest request) {
+  const std::string_view path = net::path_of(request);
+  return service_->set_pinned(std::string(path.substr(path.rfind('/') + 1)), request.method == "PUT");
 }
 
 aio::Task<net::HttpReply> BackupSubsystem::describe_contents(net::HttpRequest request) {

@@ -35,6 +35,7 @@ class BackupSubsystem final : public Subsystem {
   // These run on the service's reactor.
   aio::Task<net::HttpReply> describe_store(net::HttpRequest request);
   aio::Task<net::HttpReply> describe_backups(net::HttpRequest request);
+  aio::Task<net::HttpReply> set_pinned(net::HttpRequest request);
   aio::Task<net::HttpReply> describe_contents(net::HttpRequest request);
   aio::Task<net::HttpReply> answer_jobs(net::HttpRequest request);
   aio::Task<> stop_service();

@@ -22,6 +22,10 @@ spec:
       apiVersions: ["*"]
       operations: [DELETE]
       resources: [kafkaclusters]
+    - apiGroups: [penstock.dev]
+      apiVersions: ["*"]
+      operations: [UPDATE]
+      resources: [kafkaclusters/status]
     - apiGroups: [""]
       apiVersions: [v1]
       operations: [DELETE]
@@ -31,11 +35,15 @@ spec:
       operations: [DELETE]
       resources: [customresourcedefinitions]
   validations:
-  - expression: "request.resource.resource != 'kafkaclusters' || !has(oldObject.spec.deletionProtection) || !oldObject.spec.deletionProtection"
+  - expression: "request.operation != 'DELETE' || request.resource.resource != 'kafkaclusters' || !has(oldObject.spec.deletionProtection) || !oldObject.spec.deletionProtection"
     message: "This KafkaCluster is protected from deletion by spec.deletionProtection. To delete the cluster, set the field to false first."
     reason: Forbidden
-  - expression: "!has(oldObject.metadata.labels) || !('penstock.dev/deletion-protection' in oldObject.metadata.labels) || oldObject.metadata.labels['penstock.dev/deletion-protection'] != 'true'"
+  - expression: "request.operation != 'DELETE' || !has(oldObject.metadata.labels) || !('penstock.dev/deletion-protection' in oldObject.metadata.labels) || oldObject.metadata.labels['penstock.dev/deletion-protection'] != 'true'"
     message: "This object is protected from deletion by the label penstock.dev/deletion-protection=true. To delete the object, set the label to false first. The operator adds this label to the PVCs of a KafkaCluster with spec.deletionProtection."
+    reason: Forbidden
+  # The operator sends this dry run to find out whether the policy is in effect.
+  - expression: "request.operation != 'UPDATE' || !has(request.dryRun) || !request.dryRun || !has(object.status) || !has(object.status.observedGeneration) || object.status.observedGeneration != -1"
+    message: DeletionProtectionProbe
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

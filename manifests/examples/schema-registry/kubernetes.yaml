@@ -65,3 +65,11 @@ metadata: {name: schema-registry}
 spec:
   selector: {app: schema-registry}
   ports: [{port: 8081}]
+---
+# The registry has no authentication, so only this namespace may reach it.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: schema-registry}
+spec:
+  podSelector: {matchLabels: {app: schema-registry}}
+  ingress: [{from: [{podSelector: {}}]}]

@@ -380,6 +380,7 @@ Json cluster_status(const ClusterContext& context) {
   if (!context.is_left_alone()) add_rollout(context, status);
   status["conditions"] = std::move(conditions);
   add_fault_tolerance_status(context, status);
+  add_safeguard_status(context, status);
   set_disk_forecast_status(context, status);
   add_object_storage_status(context, status);
   add_restore_status(context, status);

@@ -32,6 +32,12 @@ void set_condition(Json& conditions, const Condition& condition, std::int64_t ge
   if (generation != kNoGeneration) (*slot)["observedGeneration"] = generation;
 }
 
+void remove_condition(Json& conditions, std::string_view type) {
+  if (!conditions.is_array()) return;
+  std::erase_if(conditions.get_ref<Json::array_t&>(),
+                [&](const Json& one) { return text_at(one, "/type") == type; });
+}
+
 const Json& find_condition(const Json& object, std::string_view type) {
   static const Json kNone = Json::object();
   for (const Json& one : list_at(object, "/status/conditions")) {

@@ -31,6 +31,8 @@ std::string up_to(std::string text, std::size_t bytes_max);
 void set_condition(Json& conditions, const Condition& condition, std::int64_t generation,
                    std::string_view now);
 
+void remove_condition(Json& conditions, std::string_view type);
+
 // The entry of a type in object.status.conditions, or an empty object.
 const Json& find_condition(const Json& object, std::string_view type);
 

@@ -43,6 +43,7 @@ BackupStatus parse_backup_status(const kube::Json& resource) {
       .backup_id = kube::text_at(status, "/backupId"),
       .location = kube::text_at(status, "/location"),
       .is_adopted = is_adopted_result(status),
+      .is_pinned = kube::flag_at(status, "/pinned"),
       .verification = parse_verification_status(kube::object_at(status, "/verification")),
   };
 }

@@ -40,6 +40,7 @@ struct BackupStatus {
   std::string backup_id;
   std::string location;
   bool is_adopted{};
+  bool is_pinned{};  // The bucket has the pin.
   VerificationStatus verification{};
 };
 BackupStatus parse_backup_status(const kube::Json& resource);

@@ -33,6 +33,11 @@ class CommandKubernetesTest(LocalClusterTest):
         self.assertEqual(done.returncode, status, done.stdout + done.stderr + self.logs())
         return json.loads(done.stdout) if done.stdout else done.stderr
 
+    def pin(self, name, pinned):
+        self.api(f"{RESOURCES}/kafkabackups/{name}", "PATCH", {"spec": {"pinned": pinned}})
+        wait_until(lambda: self.api(f"{RESOURCES}/kafkabackups/{name}")["status"].get("pinned") == pinned, READY_SECONDS,
+                   "the bucket has the change")
+
     def test_all_verbs(self):
         kcat(self, "-P", "-t", "test", input_text="a\nb\nc\n")
         self.assertEqual(self.backup("create", "first")["backup"]["offsets"], 3)
@@ -54,9 +59,11 @@ class CommandKubernetesTest(LocalClusterTest):
         self.assertEqual(refused["reason"], "Conflict")
         self.assertIn("default/waiting", refused["message"])
         self.api(f"{RESOURCES}/kafkaclusters/waiting", "DELETE")
-        self.api(f"{RESOURCES}/kafkabackups/first", "PATCH", {"spec": {"pinned": True}})
+        self.pin("first", True)
         self.assertEqual(self.backup("delete", "first", "--kafka", "demo", "--yes", status=1)["reason"], "Pinned")
-        self.api(f"{RESOURCES}/kafkabackups/first", "PATCH", {"spec": {"pinned": False}})
+        location = self.api(f"{RESOURCES}/kafkabackups/first")["status"]["location"]
+        self.assertIn("is pinned", self.backup("delete", "first", "--store", location, "--yes", status=1)["message"])
+        self.pin("first", False)
         self.backup("delete", "first", "--kafka", "demo", "--yes")
         self.assertEqual(self.backup("list", "--kafka", "demo")["backups"], [])
         self.assertEqual([item["metadata"]["name"] for item in self.api(f"{RESOURCES}/kafkabackups")["items"]], ["of-copy"])

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """A backup holds the whole cluster, uploads only what is new, and restores completely or not at all."""
+import shutil
 import sys
 import unittest
 
@@ -87,6 +88,56 @@ class RestoreTest(BackupTest):
         self.assertIn("already restored", target.job("Restore", "first", prefix="source")["warnings"][0])
         self.assertEqual(self.authenticate(target, "pw"), "1234")
         self.assertEqual(target.bounds("events"), (1234, 3100))
+
+    def test_access_that_was_revoked_after_the_backup_stays_revoked(self):
+        scram = admin.ScramMechanism.SCRAM_SHA_512
+        everything = admin.AclBindingFilter("any", None, "any", None, None, "any", "any")
+
+        def set_password(user, password):
+            upsertion = admin.UserScramCredentialUpsertion(user, admin.ScramCredentialInfo(scram, 4096), password)
+            results(source.admin.alter_user_scram_credentials([upsertion]))
+
+        def binding(user, permission="allow"):
+            return admin.AclBinding("topic", "events", "literal", f"User:{user}", "*", "read", permission)
+
+        def restore(prefix):
+            target = self.site(prefix, overrides=AUTHORIZER)
+            account = target.job("Restore", "first", prefix="source")["account"]
+            self.assertIn("deleted these users after the backup: bob", str(account))
+            self.assertEqual(set(target.admin.describe_user_scram_credentials().result(WAIT_SECONDS)), {"alice"})
+            self.assertEqual(set(target.admin.describe_acls(everything).result(WAIT_SECONDS)), {ACL, binding("eve", "deny")})
+            self.assertEqual(self.authenticate(target, "new"), "0")
+
+        def is_recorded():
+            try:
+                return any(b"User:eve" in path.read_bytes() for path in self.objects("access/*/[0-9]*"))
+            except FileNotFoundError:
+                return False
+
+        source = self.site("source", overrides=AUTHORIZER)
+        source.create("events")
+        source.write("events", numbered(1))
+        for user in ("alice", "bob"):
+            set_password(user, b"old")
+            results(source.admin.create_acls([binding(user)]))
+        source.job("Create", "first")
+        set_password("alice", b"new")
+        set_password("carol", b"new")
+        results(source.admin.alter_user_scram_credentials([admin.UserScramCredentialDeletion("bob", scram)]))
+        results(source.admin.delete_acls([admin.AclBindingFilter("any", None, "any", "User:bob", None, "any", "any")]))
+        results(source.admin.create_acls([binding("carol"), binding("eve", "deny")]))
+        wait_until(is_recorded, WAIT_SECONDS, "the bucket has learned of the changes")
+        restore("recorded")
+
+        # A release that records nothing leaves only its later backups.
+        source.job("Create", "second")
+        source.cluster.kill()
+        for path in self.objects("access/*/*"):
+            path.unlink()
+        # A cluster that is formatted again with the same ID has revoked nothing.
+        shutil.rmtree(self.directory / "source")
+        self.site("source", overrides=AUTHORIZER).job("Create", "empty")
+        restore("later")
 
     def test_backups_share_their_objects_until_the_last_one_is_deleted(self):
         source = self.site("source")

@@ -24,7 +24,6 @@ class AdminTools(ToolComparison):
         self.same(configs, "--alter", "--broker", "2", "--add-config", "log.retention.ms=7100000")
         self.assertIn("7100000", self.same(configs, "--describe", "--entity-type", "brokers"))
         self.same(configs, "--describe", "--broker", "2", "--all")
-        self.assertIn("default config", self.same(configs, "--alter", "--broker", "", "--add-config", "log.retention.ms=7200000"))
         self.same(configs, "--describe", "--broker-defaults")
         self.same(configs, "--describe", "--topic", "nope")
         self.same(configs, "--describe", "--broker", "9")

@@ -128,6 +128,21 @@ class GroupTools(tool_comparison.ToolComparison):
         self.assertEqual(self.offsets("billing"), {("orders", 0): 15, ("orders", 1): 0})
         self.verb("delete", "billing")
 
+    def test_a_reset_from_a_file_applies_every_row_or_names_the_bad_one(self):
+        self.fill("bills")
+        reset = ("kafka-consumer-groups", "--reset-offsets", "--group", "billing", "--execute", "--from-file")
+        self.tool(*reset, self.file("blank.csv", "billing ,bills,0,10\nbilling,bills,1,0\n"))
+        self.assertEqual(self.offsets("billing"), {("bills", 0): 10, ("bills", 1): 0})
+        refused = self.tool(*reset, self.file("total.csv", "bills,0,20\nbills,1,0\nTotal,2,20\n"), check=False)
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("Total", refused.stdout + refused.stderr)
+        self.assertEqual(self.offsets("billing"), {("bills", 0): 10, ("bills", 1): 0})
+
+    def test_an_empty_name_changes_no_default_config(self):
+        refused = self.tool("kafka-configs", "--alter", "--broker", "", "--add-config", "log.retention.ms=1", check=False)
+        self.assertIn("--broker cannot be empty", refused.stderr)
+        self.assertEqual(refused.returncode, 1)
+
     def test_share_group(self):
         self.fill("jobs")
         reset = [SHARE, "--reset-offsets", "--group", "workers"]

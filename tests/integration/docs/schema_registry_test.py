@@ -67,7 +67,7 @@ class KarapaceTest(unittest.TestCase):
 
     def test_as_the_kafka_user_of_the_manifest(self):
         self.shell("scripts/quickstart --secure --detach")
-        topic, user, deployment, _ = yaml.safe_load_all((EXAMPLES / "kubernetes.yaml").read_text())
+        topic, user, deployment, *_ = yaml.safe_load_all((EXAMPLES / "kubernetes.yaml").read_text())
         (self.reader.folder / "registry.yaml").write_text(yaml.safe_dump_all([topic, user]))
         self.shell("penstock apply -f registry.yaml --wait")
         secret = json.loads(self.shell("kubectl get secret schema-registry -o json"))["data"]

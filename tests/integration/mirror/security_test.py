@@ -9,6 +9,7 @@ from unittest import mock
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import secure
 from mirror_sites import WAIT_SECONDS, MirrorTest, admin, gaps, results
+from odd_client import OddClient
 from penstock import BIN, run, wait_until
 
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -137,6 +138,18 @@ class SecureSourceTest(MirrorTest):
         first = self.status()["lastContactMs"]
         self.wait_status(lambda status: status["lastContactMs"] > first + 500, "later passes have run")
         self.assertEqual(acls(), granted)
+
+    def test_revocations_are_copied_with_the_acls(self):
+        revocation = {"ResourceType": 6, "ResourceName": "penstock.revocation/1700000000/deleted", "ResourcePatternType": 3,
+                      "Principal": "Revoked:CN=api", "Host": "*", "Operation": 2, "PermissionType": 2}
+        grant = {**revocation, "ResourceName": "token", "Principal": "User:api", "PermissionType": 3}
+        created = OddClient(self.broker).ask("CreateAcls", 3, {"Creations": [revocation, grant]})["Results"]
+        self.assertEqual([row["ErrorCode"] for row in created], [0, 0])
+        self.mirror("create", "old", "--source", self.source.bootstrap, "--topics", "orders", "--acls")
+        tokens = {"ResourceTypeFilter": 6, "ResourceNameFilter": None, "PatternTypeFilter": 1, "PrincipalFilter": None,
+                  "HostFilter": None, "Operation": 1, "PermissionType": 1}
+        copied = OddClient(self.standby_cluster.nodes[1]).ask("DescribeAcls", 3, tokens)["Resources"]
+        self.assertEqual([resource["ResourceName"] for resource in copied], [revocation["ResourceName"]])
 
     def test_acls_follow_over_mutual_tls(self):
         identity = secure.Identity(self.directory, "mirror", self.broker.authority)

@@ -29,15 +29,12 @@ struct ProductionChecklist : ::testing::Test {
                           .at(0)
                           .object;
     inputs.cluster["status"] = Json::parse(R"({"conditions":[{"type":"Ready","status":"True"},
-        {"type":"BackupsHealthy","status":"True"}],
+        {"type":"BackupsHealthy","status":"True"}, {"type":"DeletionProtected","status":"True"},
+        {"type":"NetworkPolicyEnforced","status":"True"}],
         "faultTolerance":{"zones":{"count":3,"partitionsAtRisk":0}}})");
     inputs.pvcs = Json::parse(R"({"items":[{"spec":{"storageClassName":"ssd"}}]})");
     inputs.storage_classes =
         Json::parse(R"({"items":[{"metadata":{"name":"ssd"},"allowVolumeExpansion":true}]})");
-    const auto protection =
-        resources::parse_manifest(source_text("manifests/operator/deletion_protection.yaml")).value();
-    inputs.protection_policy = *protection.at(0).object;
-    inputs.protection_binding = *protection.at(1).object;
     inputs.prometheus_rules =
         Json::parse(R"({"items":[{"spec":{"groups":[{"rules":[{"alert":"PenstockClusterSilent"}]}]}}]})");
   }
@@ -113,9 +110,10 @@ TEST_F(ProductionChecklist, FindsWhatIsMissingOutsideTheSpec) {
   inputs.cluster["metadata"]["generation"] = 2;
   inputs.cluster["status"]["faultTolerance"]["zones"]["partitionsAtRisk"] = 6;
   (*inputs.storage_classes)["items"][0].erase("allowVolumeExpansion");
-  inputs.protection_binding = base::fail(base::Errc::kNotFound, "not found");
+  for (const int i : {2, 3}) inputs.cluster["status"]["conditions"][i]["status"] = "False";
   (*inputs.prometheus_rules)["items"].clear();
-  EXPECT_EQ(items_in(State::kMissing), "ready zones volume-expansion deletion-protection alerts");
+  EXPECT_EQ(items_in(State::kMissing),
+            "ready zones volume-expansion network-policy deletion-protection alerts");
   EXPECT_EQ(status(), 3);
 }
 
@@ -123,9 +121,10 @@ TEST_F(ProductionChecklist, WhatCannotBeReadIsUnknown) {
   inputs.cluster["status"].erase("faultTolerance");
   inputs.cluster["status"]["conditions"][1]["status"] = "Unknown";
   inputs.storage_classes = base::fail(base::Errc::kPermissionDenied, "forbidden");
-  inputs.protection_policy = base::fail(base::Errc::kTimedOut, "timed out");
+  for (const int i : {3, 2}) inputs.cluster["status"]["conditions"].erase(i);
   inputs.prometheus_rules = base::fail(base::Errc::kNotFound, "no CRD");
-  EXPECT_EQ(items_in(State::kUnknown), "zones volume-expansion deletion-protection alerts backups");
+  EXPECT_EQ(items_in(State::kUnknown),
+            "zones volume-expansion network-policy deletion-protection alerts backups");
   EXPECT_EQ(status(), 1);
 }
 

@@ -115,5 +115,16 @@ TEST_F(ConfigProviders, ErrorsNameTheConfigAndTheCause) {
     EXPECT_TRUE(error.starts_with("config ") && error.contains(expected)) << error.substr(0, 200);
 }
 
+TEST(UnresolvedVariable, NeverBecomesAPassword) {
+  base::Properties properties = {
+      {"config.providers", "env"},
+      {"config.providers.env.class", "org.apache.kafka.common.config.provider.EnvVarConfigProvider"},
+      {"listener.name.a.plain.sasl.jaas.config",
+       "Module required user_admin=\"${env:PENSTOCK_TEST_UNSET}\";"}};
+  const auto resolved = resolve_config_providers(properties);
+  ASSERT_FALSE(resolved);
+  EXPECT_TRUE(resolved.error().what().contains("PENSTOCK_TEST_UNSET is not set"));
+}
+
 }  // namespace
 }  // namespace penstock::kafka::providers_test

@@ -42,9 +42,12 @@ TEST(Retention, NeitherDeletesNorCountsAPinnedBackup) {
   pin(world, kFirst);
   world.advance_hours(2);
   EXPECT_EQ(world.stored_names(), (Names{kFirst, "demo-20260102-0300"}));
+  EXPECT_EQ(world.bucket.pins, std::set<std::string>{kFirst});
+  EXPECT_EQ(world.backup(kFirst)["status"]["pinned"], true);
   pin(world, "demo-20260102-0300");
   pin(world, kFirst, false);
   world.settle();
+  EXPECT_EQ(world.bucket.pins, std::set<std::string>{"demo-20260102-0300"});
   EXPECT_EQ(world.stored_names().size(), 2U);
   world.advance_hours(1);
   EXPECT_EQ(world.stored_names(), (Names{"demo-20260102-0300", "demo-20260102-0400"}));

@@ -67,6 +67,11 @@ class WatchedKube final : public kube::KubeClient {
                                                   kube::Json patch, std::string subresource) override {
     return kube_.merge_patch(kind, std::move(ns), std::move(name), std::move(patch), std::move(subresource));
   }
+  aio::Task<base::Result<kube::Json>> dry_run_patch(kube::Kind kind, std::string ns, std::string name,
+                                                    kube::Json patch, std::string subresource) override {
+    return kube_.dry_run_patch(kind, std::move(ns), std::move(name), std::move(patch),
+                               std::move(subresource));
+  }
   aio::Task<base::Result<>> remove(kube::Kind kind, std::string ns, std::string name,
                                    kube::DeleteOptions options) override {
     return kube_.remove(kind, std::move(ns), std::move(name), std::move(options));

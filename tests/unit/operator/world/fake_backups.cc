@@ -32,7 +32,8 @@ void FakeBackups::end_job(Job& job) {
         {"timeMs", now_ms}, {"sizeBytes", 1000},    {"offsets", 42}};
     job.json["result"] = own.emplace(name, backup).first->second;
   } else if (failure.empty() && job.json["action"] == "Delete") {
-    own.erase(name);
+    if (pins.contains(name)) failure = "Conflict";
+    if (failure.empty()) own.erase(name);
   } else if (failure.empty() && job.json["action"] == "ReleaseRetention") {
     released.push_back(job.json.value("topics", "all"));
   } else if (failure.empty() && (job.json["action"] == "Verify" || job.json["action"] == "RestoreTopics")) {
@@ -120,6 +121,12 @@ AdminResponse FakeBackups::serve(const std::string& host, const std::string& met
     return respond(200,
                    {{"jobs", jobs}, {"restore", {{"state", restore_state}, {"backup", restored_backup}}}});
   if (is_failing) return respond(502, {{"error", "the server refused"}});
+  if (target.starts_with("/v1/backup-pins/")) {
+    const std::string name = target.substr(target.rfind('/') + 1);
+    if (method == "PUT") pins.insert(name);
+    if (method == "DELETE") pins.erase(name);
+    return respond(200, Json::object());
+  }
   Json backups = Json::array();
   for (const auto& [name, backup] : stores[location]) {
     if (target == "/v1/backups/" + name) return respond(200, backup);

@@ -40,6 +40,7 @@ class FakeBackups {
   std::vector<Json> requests;                 // These requests have started a job.
   std::string job_failure;                    // Jobs fail with this reason if it is set.
   std::string store_warning;
+  std::set<std::string> pins;
   std::set<std::string> corrupt;      // These backups fail their verification.
   std::vector<std::string> released;  // It has the topics of each ReleaseRetention, or "all".
   std::string restore_state = "None";

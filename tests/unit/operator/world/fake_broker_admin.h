@@ -32,6 +32,7 @@ class FakeBrokerAdmin final : public BrokerAdmin {
     CO_TRY(check_answers(port));
     co_return tls[id_of(port)];
   }
+  aio::Task<bool> accepts_connections(std::string, int) override { co_return !enforces_network_policies; }
   aio::Task<base::Result<StopAnswer>> reserve_stop(AdminPort port, std::int32_t broker,
                                                    std::string) override {
     CO_TRY(check_controller(port));
@@ -95,6 +96,7 @@ class FakeBrokerAdmin final : public BrokerAdmin {
   std::set<std::int32_t> never_fetched;  // No follower has fetched from these brokers.
   std::map<std::int32_t, std::string> demoted;
   bool rejects_token = false;
+  bool enforces_network_policies = true;
   std::set<std::int32_t> serving;  // Though their pods are not ready yet.
   std::set<std::int32_t> gone;     // Pods that were, as long as they are registered.
   std::set<std::int32_t> blank;    // Began on an empty volume, and have found no quorum.

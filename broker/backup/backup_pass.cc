@@ -64,10 +64,12 @@ class BackupPass {
     result_.image = cut_.image;
     result_.time_ms = cut_.time_ms;
     Contents& contents = result_.contents;
+    // A restore assumes that the settings have every change of access from before the time of the cut.
+    const metadata::ImagePtr latest = job_.cluster.image();
     CO_TRY_ASSIGN(contents.settings, co_await aio::run_blocking(job_.cluster.reactor(), [&] {
                     contents.topics = describe_topics(*cut_.image, job_.configs);
                     result_.history.mirrored_topics = mirrored_topics_of(cut_, mirrors);
-                    return capture_settings(*cut_.image);
+                    return capture_settings(*latest);
                   }));
     for (const TopicEntry& topic : contents.topics) {
       const auto owner = topic_config(*cut_.image, topic.name, kafka::kReadOnlyConfig);

@@ -7,8 +7,6 @@
 #include "broker/backup/cut.h"
 #include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/peers/group_commits.h"
-#include "kafka/messages/describe_share_group_offsets_request.h"
-#include "kafka/messages/describe_share_group_offsets_response.h"
 #include "kafka/messages/list_groups_request.h"
 #include "kafka/messages/list_groups_response.h"
 
@@ -18,19 +16,11 @@ namespace {
 
 aio::Task<base::Result<GroupEntry>> read_share_group(ClusterClient& cluster, kafka::NodeId coordinator,
                                                      std::string id) {
-  kafka::DescribeShareGroupOffsetsRequest request;
-  request.groups.push_back({.group_id = id, .topics = std::nullopt});
-  CO_TRY_ASSIGN(const auto response, co_await cluster.call(coordinator, std::move(request)));
-  if (response.groups.empty()) co_return incomplete_response();
-  CO_TRY(check_response(response.groups.front().error_code, response.groups.front().error_message));
+  CO_TRY_ASSIGN(const peers::GroupOffsets found,
+                co_await peers::fetch_share_offsets(cluster, coordinator, id));
   GroupEntry group{.id = std::move(id), .is_share_group = true};
-  for (const auto& topic : response.groups.front().topics) {
-    for (const auto& row : topic.partitions) {
-      CO_TRY(check_response(row.error_code, row.error_message));
-      if (row.start_offset >= 0)
-        group.offsets.push_back({topic.topic_name, row.partition_index, row.start_offset});
-    }
-  }
+  for (const auto& [partition, position] : found.offsets)
+    group.offsets.push_back({partition.first, partition.second, position.offset});
   co_return group;
 }
 

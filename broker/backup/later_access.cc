@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "base/config_text.h"
 #include "base/quantity_words.h"
 #include "broker/backup/settings.h"
 #include "kafka/revocation.h"
@@ -20,6 +21,7 @@ namespace {
 using AclRecord = kafka::AccessControlEntryRecord;
 using CredentialRecord = kafka::UserScramCredentialRecord;
 
+constexpr std::int8_t kDenyPermission = 2;
 constexpr std::int8_t kAllowPermission = 3;
 
 auto binding_of(const AclRecord& acl) {
@@ -65,14 +67,29 @@ aio::Task<base::Result<std::vector<LaterState>>> list_later_states(Bucket& bucke
   co_return states;
 }
 
-// Returns nullopt if the state is that of another cluster.
-aio::Task<base::Result<std::optional<metadata::Records>>> read_later_state(Bucket& bucket, LaterState state,
-                                                                           const Contents& restored) {
+// ERRORS: kCorrupt, kUnsupported also if the state may be that of another cluster, and those of the bucket.
+aio::Task<base::Result<metadata::Records>> read_later_state(Bucket& bucket, LaterState state,
+                                                            const Contents& restored) {
   CO_TRY_ASSIGN(const base::Bytes content, co_await bucket.read(state.folder, state.object));
   CO_TRY_ASSIGN(const Contents later, decode_contents(content));
   CO_TRY_ASSIGN(const bool is_same, is_same_cluster(restored, later));
-  if (!is_same) co_return std::nullopt;
+  if (!is_same) {
+    co_return base::fail(base::Errc::kUnsupported,
+                         "the source later had none of the backup's topics, users or ACLs, so it may have "
+                         "been formatted again");
+  }
   co_return decode_settings(later.settings);
+}
+
+// With allow.everyone.if.no.acl.found, a resource that lost its last ACL would be open to everyone. A denial
+// that matches no client keeps it closed.
+void keep_resources_closed(const AccessChanges& changes, metadata::Records& settings) {
+  for (const AclRecord& grant : changes.deleted_grants) {
+    AclRecord placeholder = grant;
+    placeholder.principal = "Deleted:" + grant.principal;
+    placeholder.permission_type = kDenyPermission;
+    settings.emplace_back(std::move(placeholder));
+  }
 }
 
 void account_for_access(const AccessChanges& changes, Progress& progress) {
@@ -87,10 +104,10 @@ void account_for_access(const AccessChanges& changes, Progress& progress) {
                     fmt::format("The source changed {} after the backup. Only the new passwords work.",
                                 base::counted(changes.changed_credentials, "SCRAM credential")));
   }
-  if (changes.deleted_grants > 0) {
+  if (!changes.deleted_grants.empty()) {
     progress.record(State::kOmitted, "Acls",
                     fmt::format("The source deleted {} after the backup.",
-                                base::counted(changes.deleted_grants, "Allow ACL")));
+                                base::counted(std::ssize(changes.deleted_grants), "Allow ACL")));
   }
   if (changes.added_denials > 0) {
     progress.record(State::kIncluded, "Acls",
@@ -127,7 +144,10 @@ AccessChanges apply_later_access(const metadata::Records& later, metadata::Recor
     }
     const auto* acl = std::get_if<AclRecord>(&record);
     if (acl == nullptr || acls.erase(binding_of(*acl)) > 0) return false;
-    if (acl->permission_type == kAllowPermission) return ++changes.deleted_grants > 0;
+    if (acl->permission_type == kAllowPermission) {
+      changes.deleted_grants.push_back(*acl);
+      return true;
+    }
     // The operator moves a revocation when its user is restored.
     return kafka::Revocation::from_acl(acl->principal, acl->resource_name).has_value();
   });
@@ -164,24 +184,26 @@ aio::Task<base::Result<std::vector<AccessRecord>>> list_access_records(Bucket& b
   co_return records;
 }
 
-aio::Task<base::Result<metadata::Records>> read_settings_to_restore(Bucket& bucket, const Manifest& manifest,
-                                                                    const Contents& contents,
-                                                                    Progress& progress) {
+aio::Task<base::Result<metadata::Records>> read_settings_to_restore(JobContext& job, const Manifest& manifest,
+                                                                    const Contents& contents) {
   CO_TRY_ASSIGN(metadata::Records settings, decode_settings(contents.settings));
-  CO_TRY_ASSIGN(const auto states, co_await list_later_states(bucket, manifest));
+  CO_TRY_ASSIGN(const auto states, co_await list_later_states(job.bucket, manifest));
   for (const LaterState& state : states) {
-    const auto later = co_await read_later_state(bucket, state, contents);
-    if (later && *later) {
-      account_for_access(apply_later_access(**later, settings), progress);
+    const auto later = co_await read_later_state(job.bucket, state, contents);
+    if (later) {
+      const AccessChanges changes = apply_later_access(*later, settings);
+      base::Properties configs = job.configs.broker_properties(*job.cluster.image());
+      if (base::parse_config_boolean(configs["allow.everyone.if.no.acl.found"]) == true)
+        keep_resources_closed(changes, settings);
+      account_for_access(changes, job.progress);
       break;
     }
-    if (later) continue;
     const base::Errc code = later.error().code();
     if (code != base::Errc::kCorrupt && code != base::Errc::kUnsupported) co_return base::fail(later.error());
     if (std::ranges::none_of(settings, is_access_setting)) continue;
-    progress.record(account::State::kUnknown, "Users",
-                    "Users and ACLs that the source deleted after the backup may have access again: " +
-                        later.error().what());
+    job.progress.record(account::State::kUnknown, "Users",
+                        "Users and ACLs that the source deleted after the backup may have access again: " +
+                            later.error().what());
   }
   co_return settings;
 }

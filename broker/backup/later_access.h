@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/backup/job_context.h"
 #include "broker/metadata/records.h"
 #include "kafka/backup/repository.h"
 
@@ -27,7 +28,7 @@ base::Result<bool> is_same_cluster(const Contents& first, const Contents& second
 struct AccessChanges {
   std::vector<std::string> deleted_users{};
   std::int64_t changed_credentials = 0;
-  std::int64_t deleted_grants = 0;
+  std::vector<kafka::AccessControlEntryRecord> deleted_grants{};
   std::int64_t added_denials = 0;
 };
 // Removes the credentials, grants and revocations that `later` lacks, replaces changed credentials, and adds
@@ -47,8 +48,7 @@ aio::Task<base::Result<std::vector<AccessRecord>>> list_access_records(Bucket& b
 
 // Returns the settings of the backup, with the newest changes of access that the bucket knows of. It reports
 // them in the account.
-aio::Task<base::Result<metadata::Records>> read_settings_to_restore(Bucket& bucket, const Manifest& manifest,
-                                                                    const Contents& contents,
-                                                                    Progress& progress);
+aio::Task<base::Result<metadata::Records>> read_settings_to_restore(JobContext& job, const Manifest& manifest,
+                                                                    const Contents& contents);
 
 }  // namespace penstock::backup

@@ -46,7 +46,7 @@ class ClusterRestore {
 
   aio::Task<base::Result<>> run(const Contents& contents) {
     CO_TRY_ASSIGN(const metadata::Records settings,
-                  co_await read_settings_to_restore(job_.bucket, manifest_, contents, job_.progress));
+                  co_await read_settings_to_restore(job_, manifest_, contents));
     for (const TopicEntry& source : contents.topics)
       topics_.push_back({&source, source.name, std::string(replication::kRestoreOwnerPrefix) + marker_});
     if (request_.is_dry_run) warn_of_expired_topics();

@@ -138,6 +138,8 @@ std::vector<AclChange> plan_acl_changes(const AclSet& source, const AclSet& loca
   // These add denials, remove grants, add grants and remove denials.
   std::vector<AclChange> changes = {{true}, {false}, {true}, {false}};
   for (const MirrorAcl& acl : source) {
+    // The operator withdraws a revocation if this cluster has its own user of that name.
+    if (owned.contains(acl) && kafka::Revocation::from_acl(acl.principal, acl.resource)) continue;
     if (!local.contains(acl)) changes[is_denial(acl) ? 0 : 2].acls.push_back(acl);
   }
   for (const MirrorAcl& acl : owned) {

@@ -96,9 +96,11 @@ aio::Task<base::Result<>> GroupSync::find_released_groups(const SourceGroups& so
   std::erase_if(context_.state.released_groups,
                 [&](const std::string& group) { return !local.contains(group); });
   active_.clear();
+  local_groups_.clear();
   bool has_new = false;
   for (const auto& [name, group] : local) {
     if (!has_source_group(source, name)) continue;
+    local_groups_.insert(name);
     if (group.has_members) active_.insert(name);
     if (group.has_had_members) has_new |= release(name, "it has had members here");
   }
@@ -156,21 +158,43 @@ aio::Task<base::Result<>> GroupSync::read(Plan& plan, const MirrorOffsets& offse
     if (!group.offsets.contains(partition) && ends_of(partition)->is_known())
       plan.deleted.offsets[partition] = position;
   }
+  // The start offsets that an earlier pass has committed are still safe, also after a restart.
+  if (group.is_share_group && local_groups_.contains(group.group) &&
+      !context_.state.released_groups.contains(group.group)) {
+    CO_TRY_ASSIGN(const auto coordinator,
+                  co_await peers::find_group_coordinator(context_.cluster, group.group));
+    CO_TRY_ASSIGN(plan.here, co_await peers::fetch_share_offsets(context_.cluster, coordinator, group.group));
+  }
   plan.is_read = true;
   co_return base::Result<>{};
 }
 
-void GroupSync::find_safe_offsets(const SourceGroups& source, const MirrorOffsets& offsets) {
+void GroupSync::find_safe_offsets(const SourceGroups& source, const MirrorOffsets& offsets,
+                                  Findings& findings) {
   SafeOffsets::Topics awaited;
   std::set<std::string> stopped;
   for (const auto& [name, topic] : context_.local_topics()) {
     const auto ends = offsets.topics.find(name);
     if (ends == offsets.topics.end() || topic.stage != Stage::kFollow || !context_.spec.selects(name))
       continue;
+    if (topic.stop && findings.is_accepted("Topic/" + name)) continue;
     awaited.insert(*ends);
     if (topic.stop) stopped.insert(name);
   }
+  for (const std::string& name : offsets.uncopied) {
+    if (findings.is_accepted("Topic/" + name)) continue;
+    awaited[name] = TopicOffsets(1);
+    stopped.insert(name);
+  }
   safe_.observe(source.groups, awaited);
+  if (const auto stuck = safe_.stuck_topics(); !stuck.empty() && !source.groups.empty()) {
+    findings.add(
+        account::State::kMissing, "GroupProgress",
+        fmt::format("No group's offsets advance here, because these topics are not being copied or have a "
+                    "long open transaction: {}. After a failover, the groups would repeat their work.",
+                    base::some_of(stuck)),
+        stuck);
+  }
   // A planned cutover names all topics of its applications, and decides by itself about stopped ones.
   ready_for_cutover_.clear();
   for (const auto& rule : context_.spec.promote) {
@@ -332,7 +356,7 @@ aio::Task<base::Result<>> GroupSync::sync(SourceGroups& source, const MirrorOffs
   for (std::size_t i = 0; i < plans.size(); ++i) plans[i].source = &source.groups[i];
   co_await for_each_plan("read", [&](Plan& plan) { return read(plan, offsets); });
   std::erase_if(plans, [](const Plan& plan) { return !plan.is_read; });
-  find_safe_offsets(source, offsets);
+  find_safe_offsets(source, offsets, findings);
   for (Plan& plan : plans) has_unsaved_hashes_ |= decide(plan, source, offsets);
   const auto is_released = [this](const Plan& plan) {
     return context_.state.released_groups.contains(plan.source->group);

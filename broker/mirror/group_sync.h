@@ -50,7 +50,7 @@ class GroupSync {
   aio::Task<base::Result<>> read(Plan& plan, const MirrorOffsets& offsets) const;
   // Returns whether the state has changed, and has to be saved before the plan is applied.
   bool decide(Plan& plan, SourceGroups& source, const MirrorOffsets& ends);
-  void find_safe_offsets(const SourceGroups& source, const MirrorOffsets& offsets);
+  void find_safe_offsets(const SourceGroups& source, const MirrorOffsets& offsets, Findings& findings);
   void limit_to_safe_offsets(Plan& plan, SourceGroups& source, const MirrorOffsets& offsets) const;
   aio::Task<base::Result<>> apply(const Plan& plan, bool is_forced);
   void account_for(const Plan& plan, Findings& findings) const;
@@ -60,8 +60,9 @@ class GroupSync {
   std::set<std::string> ready_for_cutover_;  // The groups of these topics need no other topic's records.
   std::map<std::string, Commit> commits_;
   std::map<std::string, int>
-      deletions_;                   // These count the passes in a row in which the source lacks offsets.
-  std::set<std::string> active_;    // These have members here.
+      deletions_;                       // These count the passes in a row in which the source lacks offsets.
+  std::set<std::string> local_groups_;  // These groups of the source also exist here.
+  std::set<std::string> active_;        // These have members here.
   bool has_unsaved_hashes_ = true;  // The previous coordinator of this broker may have failed to save some.
 };
 

@@ -6,6 +6,8 @@ namespace penstock::mirror {
 
 namespace {
 
+constexpr int kObservationsUntilStuck = 60;
+
 // Records that the source has deleted will never be copied.
 bool has_records_below(const PartitionOffsets& now, std::int64_t end) {
   return end >= 0 && std::max(now.local_stable, now.source_start) >= end;
@@ -47,7 +49,35 @@ bool SafeOffsets::has_reached_candidate(const Topics& topics) {
   return is_reached;
 }
 
+void SafeOffsets::track_waits(const Topics& topics) {
+  std::map<std::string, Wait> waits;
+  for (const auto& [name, partitions] : topics) {
+    if (is_caught_up(partitions)) continue;
+    Wait& wait = waits[name];
+    const auto awaited = candidate_ ? candidate_->topics[name] : partitions;
+    // A partition that has reached the candidate's end must not hide one that stands still.
+    for (std::size_t i = 0; i < partitions.size(); ++i) {
+      if (i >= awaited.size() || !has_records_below(partitions[i], awaited[i].source_end))
+        wait.stable_offsets.push_back(partitions[i].local_stable);
+    }
+    const auto before = waits_.find(name);
+    if (!wait.stable_offsets.empty() && before != waits_.end() &&
+        before->second.stable_offsets == wait.stable_offsets)
+      wait.observations = std::min(before->second.observations + 1, kObservationsUntilStuck);
+  }
+  waits_ = std::move(waits);
+}
+
+std::vector<std::string> SafeOffsets::stuck_topics() const {
+  std::vector<std::string> names;
+  for (const auto& [name, wait] : waits_) {
+    if (wait.observations == kObservationsUntilStuck) names.push_back(name);
+  }
+  return names;
+}
+
 void SafeOffsets::observe(const std::vector<peers::GroupOffsets>& groups, const Topics& topics) {
+  track_waits(topics);
   Groups latest;
   for (const peers::GroupOffsets& group : groups) latest[group.group] = group.offsets;
   if (std::ranges::all_of(topics, [](const auto& topic) { return is_caught_up(topic.second); })) {

@@ -30,6 +30,8 @@ class SafeOffsets {
   void observe(const std::vector<peers::GroupOffsets>& groups, const Topics& topics);
   // Returns null if no offset is known to be safe.
   const Position* find(const std::string& group, const std::pair<std::string, std::int32_t>& partition) const;
+  // Returns the topics that have held back the groups for 60 observations without any progress.
+  std::vector<std::string> stuck_topics() const;
 
  private:
   using Groups = std::map<std::string, decltype(peers::GroupOffsets::offsets)>;
@@ -38,10 +40,17 @@ class SafeOffsets {
     Topics topics;
   };
 
+  struct Wait {
+    std::vector<std::int64_t> stable_offsets{};  // These are of the partitions that are awaited.
+    int observations = 0;
+  };
+
+  void track_waits(const Topics& topics);
   static void follow_rewinds(Groups& earlier, const Groups& latest);
   bool has_reached_candidate(const Topics& topics);
 
   Groups safe_;
+  std::map<std::string, Wait> waits_;  // The keys are the topics that have not caught up.
   // It is not replaced until it has been reached, so that a copy that is always behind still advances.
   std::optional<Candidate> candidate_;
 };

@@ -109,6 +109,11 @@ aio::Task<> SourceSync::sync(const SourceCluster& source) {
   const std::int64_t time_ms = context_.broker.reactor.wall_ms();
   if (checks_configs) offsets_ = {};
   offsets_ = co_await read_offsets(context_, source_, source, local, offsets_, has_cutover);
+  for (const auto& [name, topic] : source.topics) {
+    if (!topic.is_internal && spec.selects(name) && !local.contains(name) && !spec.promotes(name, kPlanned) &&
+        !spec.promotes(name, kFailover))
+      offsets_.uncopied.push_back(name);
+  }
   const MirrorOffsets& offsets = offsets_;
   report("SourceUnreachable",
          offsets.source_outcome ? base::Result<>()

@@ -32,6 +32,7 @@ using TopicOffsets = std::vector<PartitionOffsets>;
 
 struct MirrorOffsets {
   std::map<std::string, TopicOffsets> topics;  // A topic whose source was replaced is absent.
+  std::vector<std::string> uncopied;           // These selected topics of the source have no copy.
   base::Result<> source_outcome;               // This is the first error of a connection to the source.
 };
 

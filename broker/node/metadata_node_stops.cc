@@ -60,7 +60,9 @@ void MetadataNode::on_sign(kafka::NodeId broker, kafka::BrokerEpoch epoch, Broke
 void MetadataNode::publish(ImageUpdate update) {
   const std::int64_t replaced_before = images_.current()->replaced_credentials();
   images_.publish(std::move(update));
-  if (images_.current()->replaced_credentials() > replaced_before) is_purge_due_ = true;
+  // Loading a snapshot resets the count.
+  const std::int64_t replaced = images_.current()->replaced_credentials();
+  if (replaced > 0 && replaced != replaced_before) is_purge_due_ = true;
   if (watch_) watch_->on_image(*images_.current());
 }
 

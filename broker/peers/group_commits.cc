@@ -6,6 +6,8 @@
 
 #include "kafka/messages/alter_share_group_offsets_request.h"
 #include "kafka/messages/alter_share_group_offsets_response.h"
+#include "kafka/messages/describe_share_group_offsets_request.h"
+#include "kafka/messages/describe_share_group_offsets_response.h"
 #include "kafka/messages/find_coordinator_request.h"
 #include "kafka/messages/find_coordinator_response.h"
 #include "kafka/messages/offset_commit_request.h"
@@ -69,6 +71,23 @@ aio::Task<base::Result<>> alter_share_offsets(const ClusterClient& cluster, kafk
 }
 
 }  // namespace
+
+aio::Task<base::Result<GroupOffsets>> fetch_share_offsets(const ClusterClient& cluster,
+                                                          kafka::NodeId coordinator, std::string group) {
+  kafka::DescribeShareGroupOffsetsRequest request;
+  request.groups.push_back({.group_id = group, .topics = std::nullopt});
+  CO_TRY_ASSIGN(const auto response, co_await cluster.call(coordinator, std::move(request)));
+  if (response.groups.empty()) co_return incomplete_response();
+  CO_TRY(check_response(response.groups.front().error_code, response.groups.front().error_message));
+  GroupOffsets found{.group = std::move(group), .is_share_group = true};
+  for (const auto& topic : response.groups.front().topics) {
+    for (const auto& row : topic.partitions) {
+      CO_TRY(check_response(row.error_code, row.error_message));
+      if (row.start_offset >= 0) found.offsets[{topic.topic_name, row.partition_index}] = {row.start_offset};
+    }
+  }
+  co_return found;
+}
 
 aio::Task<base::Result<kafka::NodeId>> find_group_coordinator(const ClusterClient& cluster,
                                                               std::string group) {

@@ -31,6 +31,10 @@ aio::Task<base::Result<kafka::NodeId>> find_group_coordinator(const ClusterClien
 // Returns the committed offsets of a group that is not a share group.
 aio::Task<base::Result<GroupOffsets>> fetch_group_offsets(const ClusterClient& cluster, std::string group);
 
+// Returns the start offsets of a share group.
+aio::Task<base::Result<GroupOffsets>> fetch_share_offsets(const ClusterClient& cluster,
+                                                          kafka::NodeId coordinator, std::string group);
+
 // The offsets get no leader epoch, because copied logs have other epochs than their source.
 aio::Task<base::Result<>> commit_group_offsets(const ClusterClient& cluster, const GroupOffsets& group);
 

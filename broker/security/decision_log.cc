@@ -71,9 +71,9 @@ std::string describe_refusal(const Access& access) {
 }
 
 std::string describe_remedy(const Access& access, const Acl* denial) {
+  const auto is_exact = [](std::string_view name) { return shown(name) == fmt::format("'{}'", name); };
   if (denial == nullptr) {
     // The command must not grant more than was requested, or access to another name.
-    const auto is_exact = [](std::string_view name) { return shown(name) == fmt::format("'{}'", name); };
     if (!is_exact(access.principal) || access.principal == "User:*" || !is_exact(access.name) ||
         (access.name == "*" && !access.is_any_name))
       return {};
@@ -81,6 +81,7 @@ std::string describe_remedy(const Access& access, const Acl* denial) {
                        operation_text(access.operation),
                        resource(access.kind, access.is_any_name ? "NAME" : access.name));
   }
+  if (!is_exact(denial->principal) || !is_exact(denial->name)) return {};
   return fmt::format("--remove --deny-principal {} --deny-host {} --operation {} --{}{}",
                      shown(denial->principal), shown(denial->host), operation_text(denial->operation),
                      resource(denial->kind, denial->name),

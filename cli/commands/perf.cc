@@ -146,7 +146,7 @@ Result<int> run_perf_consume(const Options& options) {
   if (load.records == 0)
     return report_failure(
         {base::Errc::kNotFound, fmt::format("the topic has no records; run {} to produce some.",
-                                            command_line("perf produce " + load.topic))});
+                                            command_line("perf produce", load.topic))});
   catch_interrupts();
   std::optional<Progress> progress(std::in_place, "joining the group");
   const auto result = perf::consume(load, [&](const perf::Received& interval, const perf::Received& so_far) {

@@ -103,10 +103,10 @@ Task<Result<Answer>> set_password(Asked asked, std::string password, bool is_new
   if (!found.gaps.empty() && found.gaps.front().what == "passwords") co_return fail(found.gaps.front().why);
   Names mechanisms = found.users.empty() ? Names() : mechanisms_of(found.users[0]);
   if (is_new != mechanisms.empty()) {
-    co_return fail(Errc::kConflict, fmt::format("user '{}' {}.\nUse {} instead.", name,
-                                                is_new ? "already has a password" : "has no password",
-                                                command_line((is_new ? "users password " : "users create ") +
-                                                             shell_word(name))));
+    co_return fail(Errc::kConflict,
+                   fmt::format("user '{}' {}.\nUse {} instead.", name,
+                               is_new ? "already has a password" : "has no password",
+                               command_line(is_new ? "users password" : "users create", name)));
   }
   if (is_new) mechanisms = {kMechanism};
   for (const std::string& mechanism : mechanisms)
@@ -117,7 +117,8 @@ Task<Result<Answer>> set_password(Asked asked, std::string password, bool is_new
     answer.text += fmt::format("Password (shown only once): {}\n", password);
     answer.json["password"] = password;
   }
-  if (is_new && found.has_authorizer) {
+  // An ACL for User:* would apply to every user.
+  if (is_new && found.has_authorizer && name != "*") {
     answer.hint =
         fmt::format("To grant the user access, add ACLs. For example: {}.",
                     command_line(fmt::format("acls --add --allow-principal {} --producer --topic TOPIC",

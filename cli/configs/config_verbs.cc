@@ -73,10 +73,9 @@ Task<Result<view::Configs>> read_one(Asked asked, Owner owner) {
 }
 
 base::Error no_such_key(const Owner& owner, const view::Configs& configs, const std::string& key) {
-  return {Errc::kNotFound,
-          fmt::format("{} has no config '{}'.{}\nSee {}.", owner.title(), key,
-                      did_you_mean(key, keys_of(configs)),
-                      command_line(fmt::format("configs describe {} --all", shell_word(owner.title()))))};
+  return {Errc::kNotFound, fmt::format("{} has no config '{}'.{}\nSee {}.", owner.title(), key,
+                                       did_you_mean(key, keys_of(configs)),
+                                       command_line("configs describe --all", owner.title()))};
 }
 
 Task<Result<Answer>> list_configs(Asked asked) {

@@ -7,6 +7,7 @@
 #include "cli/console/calls.h"
 #include "cli/console/record_fetch.h"
 #include "cli/console/topic_schemas.h"
+#include "cli/console/user_actions.h"
 #include "cli/decode/field_encoder.h"
 #include "kafka/hashing.h"
 #include "kafka/messages/init_producer_id_request.h"
@@ -183,8 +184,8 @@ Answer produce_call(const Call& call) {
   topic.topic_id = place.topic_id;
   topic.partition_data.push_back({place.where.partition, kafka::RecordsRef::shared(std::move(batch))});
   // This precedes the request, because a record may be written although no response arrives.
-  base::Logger("console").info("User {} is producing a record to partition {} of topic {}",
-                               view::text_of(call.session.user), index, view::text_of(name));
+  log_user_action(fmt::format("User {} is producing a record to partition {} of topic {}",
+                              view::text_of(call.session.user), index, view::text_of(name)));
   const auto told = co_await call.admin.ask_broker(place.leader, std::move(request));
   if (!told) co_return fail(told.error().context("The record may or may not have been written"));
   if (told->responses.empty() || told->responses[0].partition_responses.empty())

@@ -5,13 +5,12 @@
 #include "base/log.h"
 #include "cli/console/calls.h"
 #include "cli/console/reset_state.h"
+#include "cli/console/user_actions.h"
 #include "cli/groups/group_admin.h"
 
 namespace penstock::console {
 namespace reset_apply {
 namespace {
-
-constexpr base::Logger reset_log("console");
 
 std::optional<std::int64_t> previous_of(const view::Offsets& previous, const view::TopicPartition& where) {
   const auto found = previous.find(where);
@@ -87,8 +86,8 @@ Answer reset_call(const Call& call) {
                     {"start", ranges.at(where).start},
                     {"outcome", outcome}});
   }
-  reset_apply::reset_log.info("User {} reset the offsets of group {} in {} of {} partitions",
-                              view::text_of(call.session.user), view::text_of(id), reset_count, plan.size());
+  log_user_action(fmt::format("User {} reset the offsets of group {} in {} of {} partitions",
+                              view::text_of(call.session.user), view::text_of(id), reset_count, plan.size()));
   co_return Json{{"partitions", std::move(rows)},
                  {"error", commit ? Json() : Json(commit.error().what())},
                  {"undo", cli::to_csv({{id, undo}}, false)}};

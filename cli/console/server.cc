@@ -14,6 +14,7 @@
 #include "cli/console/front_door.h"
 #include "cli/console/https.h"
 #include "cli/console/shared_calls.h"
+#include "cli/console/user_actions.h"
 #include "cli/framework/interrupt.h"
 #include "cli/framework/output.h"
 
@@ -257,7 +258,7 @@ class Server {
 
   static net::HttpReply welcome(const std::string& user, const Result<std::string>& token) {
     if (token) {
-      log.info("User {} logged in", view::text_of(user));
+      log_user_action(fmt::format("User {} logged in", view::text_of(user)));
       return reply(200, {{"token", *token}});
     }
     log.info("Failed login of user {}: {}", view::text_of(user), view::text_of(token.error().what()));

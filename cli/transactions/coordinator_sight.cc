@@ -44,25 +44,37 @@ aio::Task<std::optional<std::string>> why_acls_may_hide(kafka::AdminClient& admi
 
 }  // namespace
 
-aio::Task<std::optional<std::string>> why_transactions_may_be_hidden(kafka::AdminClient& admin) {
+aio::Task<base::Result<CoordinatorEpochs>> read_coordinator_epochs(kafka::AdminClient& admin) {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   request.topics.emplace().emplace_back().name = std::string(kafka::kTransactionsTopic);
-  const auto cluster = co_await admin.metadata(std::move(request));
-  if (!cluster) co_return cluster.error().what();
-  for (const auto& topic : cluster->topics) {
+  CO_TRY_ASSIGN(const auto cluster, co_await admin.metadata(std::move(request)));
+  CoordinatorEpochs epochs;
+  for (const auto& topic : cluster.topics) {
     const auto error = static_cast<ErrorCode>(topic.error_code);
     // This cluster has never had a coordinator.
-    if (error == ErrorCode::kUnknownTopicOrPartition) co_return std::nullopt;
+    if (error == ErrorCode::kUnknownTopicOrPartition) break;
     if (error != ErrorCode::kNone) {
-      co_return fmt::format("the topic {} cannot be described: {}", kafka::kTransactionsTopic,
-                            kafka::error_message(error));
+      co_return base::fail(Errc::kUnavailable,
+                           fmt::format("the topic {} cannot be described: {}", kafka::kTransactionsTopic,
+                                       kafka::error_message(error)));
     }
     for (const auto& partition : topic.partitions) {
       if (partition.leader_id < 0)
-        co_return fmt::format("{}-{} has no leader", kafka::kTransactionsTopic, partition.partition_index);
+        co_return base::fail(Errc::kUnavailable, fmt::format("{}-{} has no leader", kafka::kTransactionsTopic,
+                                                             partition.partition_index));
+      epochs[partition.partition_index] = partition.leader_epoch;
     }
   }
+  co_return epochs;
+}
+
+aio::Task<std::optional<std::string>> why_transactions_may_be_hidden(
+    kafka::AdminClient& admin, std::optional<CoordinatorEpochs> before) {
+  const auto epochs = co_await read_coordinator_epochs(admin);
+  if (!epochs) co_return epochs.error().what();
+  if (before && *before != *epochs) co_return "a transaction coordinator has just moved";
+  if (epochs->empty()) co_return std::nullopt;
   co_return co_await why_acls_may_hide(admin);
 }
 

@@ -145,6 +145,7 @@ Task<Result<>> check_is_hanging(AdminClient& admin, OpenTransaction open) {
   const std::int64_t producer_id = open.producer.producer_id;
   const std::string subject = fmt::format("transaction at offset {} of {}",
                                           open.producer.current_txn_start_offset, open.where.to_string());
+  const auto epochs = co_await read_coordinator_epochs(admin);
   const auto known = co_await coordinated(admin, {producer_id});
   if (!known) co_return fail(known.error().context("Failed to look up the transaction at its coordinator"));
   if (is_coordinated(*known, open)) {
@@ -156,7 +157,7 @@ Task<Result<>> check_is_hanging(AdminClient& admin, OpenTransaction open) {
                     subject, known->at(producer_id).transactional_id));
   }
   if (known->contains(producer_id)) co_return Result<>{};
-  const auto why = co_await why_transactions_may_be_hidden(admin);
+  const auto why = co_await why_transactions_may_be_hidden(admin, epochs.value_or(CoordinatorEpochs()));
   if (!why) co_return Result<>{};
   co_return fail(
       Errc::kConflict,

@@ -60,8 +60,9 @@ std::string advice_on(const Holder& holder, const std::string& connection) {
         "To abort it now and discard its records, restart the application with the same transactional.id, or "
         "run:\n"
         "  {} transactions forceTerminateTransaction --transactional-id {}{}\n",
-        transaction.transactional_id, kube::rfc3339(transaction.started_ms + transaction.timeout_ms),
-        program_name(), diagnosis::shell_word(transaction.transactional_id), connection);
+        diagnosis::printable(transaction.transactional_id),
+        kube::rfc3339(transaction.started_ms + transaction.timeout_ms), program_name(),
+        diagnosis::shell_word(transaction.transactional_id), connection);
   }
   return fmt::format(
       "{}: the coordinator is completing the transaction and is waiting for the partition leaders. If this "

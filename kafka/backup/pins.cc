@@ -28,7 +28,7 @@ aio::Task<base::Result<>> pin_backup(Bucket& bucket, std::string name) {
   base::Result<> pinned = co_await protect_from_deletion(bucket, name, pin_key(name), name);
   if (pinned) pinned = co_await check_has_manifest(bucket, name);
   // The pin must not apply to a later backup of that name.
-  if (!pinned && pinned.error().code() != base::Errc::kIo) CO_TRY(co_await unpin_backup(bucket, name));
+  if (!pinned && pinned.error().code() == base::Errc::kNotFound) CO_TRY(co_await unpin_backup(bucket, name));
   co_return pinned;
 }
 

@@ -72,7 +72,7 @@ aio::Task<base::Result<Json>> BackupApi::find_backup(std::string name) const {
 }
 
 aio::Task<base::Result<Json>> BackupApi::set_pinned(std::string name, bool is_pinned) const {
-  return call(is_pinned ? "PUT" : "DELETE", "/v1/backup-pins/" + name, "");
+  return call(is_pinned ? "POST" : "DELETE", "/v1/backup-pins/" + name, "");
 }
 
 aio::Task<base::Result<Json>> BackupApi::list_jobs() const { return call("GET", "/v1/backup-jobs", ""); }

@@ -131,9 +131,12 @@ aio::Task<base::Result<bool>> delete_from_bucket(BackupContext& context, const B
     CO_TRY_ASSIGN(const bool is_current,
                   co_await is_still_there(context.deps, kube::kKafkaBackupKind, *backup));
     if (!is_current) co_return false;
-    if (backup.status().is_pinned && !backup.spec().is_pinned) {
-      CO_TRY(co_await broker.api.set_pinned(name, false));
-      status["pinned"] = false;
+    // The status may have been lost. A broker of the previous release has no pins.
+    if (!backup.spec().is_pinned) {
+      const auto unpinned = co_await broker.api.set_pinned(name, false);
+      if (!unpinned && unpinned.error().code() != base::Errc::kUnsupported)
+        co_return base::fail(unpinned.error());
+      if (backup.status().is_pinned) status["pinned"] = false;
     }
   }
   Json request = {{"action", "Delete"}, {"backup", name}};

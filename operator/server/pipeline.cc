@@ -102,9 +102,9 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     // It follows the steps whose moves are required, and precedes the removal of its throttle.
     {"balancing", reconcile_balancing},
     {"throttles", remove_move_throttles},
-    {"cluster defaults", reconcile_cluster_defaults},
-    // This is last, because it waits for a connection to time out.
+    // This is late, because it waits for a connection to time out.
     {"network policy test", check_network_policy},
+    {"cluster defaults", reconcile_cluster_defaults},
 });
 
 // What goes on while a listener lacks something, so that the pods stay as they are.

@@ -166,7 +166,7 @@ void BackupSubsystem::add_routes(AdminRoutes& routes) {
   add("GET", "/v1/object-storage", &BackupSubsystem::describe_store);
   add("GET", "/v1/backups", &BackupSubsystem::describe_backups);
   add("GET", "/v1/backups/*", &BackupSubsystem::describe_backups);
-  add("PUT", "/v1/backup-pins/*", &BackupSubsystem::set_pinned);
+  add("POST", "/v1/backup-pins/*", &BackupSubsystem::set_pinned);
   add("DELETE", "/v1/backup-pins/*", &BackupSubsystem::set_pinned);
   add("GET", "/v1/backup-contents/*", &BackupSubsystem::describe_contents);
   add("GET", "/v1/backup-jobs", &BackupSubsystem::answer_jobs);
@@ -193,7 +193,7 @@ aio::Task<net::HttpReply> BackupSubsystem::describe_backups(net::HttpRequest req
 
 aio::Task<net::HttpReply> BackupSubsystem::set_pinned(net::HttpRequest request) {
   const std::string_view path = net::path_of(request);
-  return service_->set_pinned(std::string(path.substr(path.rfind('/') + 1)), request.method == "PUT");
+  return service_->set_pinned(std::string(path.substr(path.rfind('/') + 1)), request.method == "POST");
 }
 
 aio::Task<net::HttpReply> BackupSubsystem::describe_contents(net::HttpRequest request) {

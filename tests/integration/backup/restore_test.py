@@ -100,12 +100,13 @@ class RestoreTest(BackupTest):
         def binding(user, permission="allow"):
             return admin.AclBinding("topic", "events", "literal", f"User:{user}", "*", "read", permission)
 
-        def restore(prefix):
-            target = self.site(prefix, overrides=AUTHORIZER)
+        def restore(prefix, overrides, *placeholders):
+            target = self.site(prefix, overrides={**AUTHORIZER, **overrides})
             account = target.job("Restore", "first", prefix="source")["account"]
             self.assertIn("deleted these users after the backup: bob", str(account))
             self.assertEqual(set(target.admin.describe_user_scram_credentials().result(WAIT_SECONDS)), {"alice"})
-            self.assertEqual(set(target.admin.describe_acls(everything).result(WAIT_SECONDS)), {ACL, binding("eve", "deny")})
+            self.assertEqual(set(target.admin.describe_acls(everything).result(WAIT_SECONDS)),
+                             {ACL, binding("eve", "deny"), *placeholders})
             self.assertEqual(self.authenticate(target, "new"), "0")
 
         def is_recorded():
@@ -127,7 +128,7 @@ class RestoreTest(BackupTest):
         results(source.admin.delete_acls([admin.AclBindingFilter("any", None, "any", "User:bob", None, "any", "any")]))
         results(source.admin.create_acls([binding("carol"), binding("eve", "deny")]))
         wait_until(is_recorded, WAIT_SECONDS, "the bucket has learned of the changes")
-        restore("recorded")
+        restore("recorded", {})
 
         # A release that records nothing leaves only its later backups.
         source.job("Create", "second")
@@ -137,7 +138,8 @@ class RestoreTest(BackupTest):
         # A cluster that is formatted again with the same ID has revoked nothing.
         shutil.rmtree(self.directory / "source")
         self.site("source", overrides=AUTHORIZER).job("Create", "empty")
-        restore("later")
+        restore("later", {"allow.everyone.if.no.acl.found": "true"},
+                admin.AclBinding("topic", "events", "literal", "Deleted:User:bob", "*", "read", "deny"))
 
     def test_backups_share_their_objects_until_the_last_one_is_deleted(self):
         source = self.site("source")
@@ -218,7 +220,7 @@ class RestoreTest(BackupTest):
             return {path for path in self.bucket.glob("backups/**/*") if path.is_file() and not path.name.startswith(".")}
         before = files()
         outer.job("Create", "first")
-        added = {path for path in files() - before if not path.match("data/events-*/0/*")}
+        added = {path for path in files() - before if not path.match("data/events-*/0/*") and not path.match("tiered-storage-owner/*")}
         outer.job("Delete", "first")
         self.assertEqual(before - files(), set())
         self.assertEqual(added & files(), set())

@@ -130,13 +130,13 @@ class GroupTools(tool_comparison.ToolComparison):
 
     def test_a_reset_from_a_file_applies_every_row_or_names_the_bad_one(self):
         self.fill("bills")
-        reset = ("kafka-consumer-groups", "--reset-offsets", "--group", "billing", "--execute", "--from-file")
-        self.tool(*reset, self.file("blank.csv", "billing ,bills,0,10\nbilling,bills,1,0\n"))
-        self.assertEqual(self.offsets("billing"), {("bills", 0): 10, ("bills", 1): 0})
+        reset = ("kafka-consumer-groups", "--reset-offsets", "--group", "invoicing", "--execute", "--from-file")
+        self.tool(*reset, self.file("blank.csv", "invoicing ,bills,0,10\ninvoicing,bills,1,0\n"))
+        self.assertEqual(self.offsets("invoicing"), {("bills", 0): 10, ("bills", 1): 0})
         refused = self.tool(*reset, self.file("total.csv", "bills,0,20\nbills,1,0\nTotal,2,20\n"), check=False)
         self.assertEqual(refused.returncode, 1)
         self.assertIn("Total", refused.stdout + refused.stderr)
-        self.assertEqual(self.offsets("billing"), {("bills", 0): 10, ("bills", 1): 0})
+        self.assertEqual(self.offsets("invoicing"), {("bills", 0): 10, ("bills", 1): 0})
 
     def test_an_empty_name_changes_no_default_config(self):
         refused = self.tool("kafka-configs", "--alter", "--broker", "", "--add-config", "log.retention.ms=1", check=False)
@@ -176,7 +176,7 @@ class GroupTools(tool_comparison.ToolComparison):
             self.tool(*reset, "--from-file", plan, "--execute")
         self.same(SHARE, "--delete-offsets", "--group", "workers", "--topic", "jobs", between=restore)
         self.assertIn("has no offset information", self.same(SHARE, "--describe", "--group", "workers"))
-        self.same(SHARE, "--delete", "--group", "workers", "--group", "none", between=restore)
+        self.same(SHARE, "--delete", "--group", "workers", "--group", "absent", between=restore)
         self.assertNotIn("workers", self.tool(SHARE, "--list").stdout)
 
     def run_streams(self, group, topic):

@@ -8,6 +8,7 @@ import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import penstock  # noqa: E402
+from tool_comparison import hides_failure  # noqa: E402
 
 JAVAS = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"
 LONG = "a-topic-whose-name-is-rather-long"
@@ -48,6 +49,7 @@ class Groups(penstock.BrokerTest):
         with self.subTest(arguments):
             ours = self.groups(*arguments)
             output, status = self.javas.run("--bootstrap-server", self.broker.bootstrap, *arguments)
+            status = status or int(hides_failure("kafka-consumer-groups", arguments, output))
             self.assertEqual((told(ours.stdout, is_ordered), ours.returncode), (told(output, is_ordered), status))
             return ours.stdout
 

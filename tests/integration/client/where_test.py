@@ -220,12 +220,15 @@ class Where(unittest.TestCase):
     def test_a_login_program_is_that_beside_its_kubeconfig(self):
         version = "client.authentication.k8s.io/v1"
         for folder in (".", "second"):
-            self.file(f"{folder}/login", f"#!/bin/sh\necho '{json.dumps({'status': {'token': folder}})}'\n")
+            self.file(f"{folder}/login", f"#!/bin/sh\necho {folder} >>{self.home}/ran\nexit 1\n")
         users = [{"name": "me", "user": {"exec": {"apiVersion": version, "interactiveMode": "Never", "command": "./login"}}}]
         files = [self.file("first/config", json.dumps(self.config | {"users": []})),
                  self.file("second/config", json.dumps({"apiVersion": "v1", "kind": "Config", "users": users}))]
         self.do("status", "--context", "other", KUBECONFIG=":".join(map(str, files)))
-        self.assertEqual((set(self.other.asked), self.current.asked), ({"Bearer second"}, []))
+        self.assertEqual((set(self.other.asked), self.current.asked), ({None}, []), "an http:// server gets no credentials")
+        files[0].write_text(files[0].read_text().replace("http://", "https://"))
+        self.do("status", "--context", "other", status=None, KUBECONFIG=":".join(map(str, files)))
+        self.assertEqual(set((self.home / "ran").read_text().split()), {"second"})
 
 
 if __name__ == "__main__":

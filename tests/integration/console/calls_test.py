@@ -54,7 +54,9 @@ class CallsTest(unittest.TestCase):
                  "--producer", "--consumer", "--topic", "notes", "--group", "notes"])
             tokens[user] = console.call("login", user=user, password="first")[1]["token"]
         self.assertEqual(console.call("produce", tokens["changed"], topic="notes", value="a note")[0], 200)
-        self.assertEqual(console.call("reset", tokens["deleted"], id="notes", plan="notes,0,1\n", previous="")[0], 200)
+        run([BIN / "kafka-consumer-groups.sh", "--bootstrap-server", self.broker.bootstrap, "--reset-offsets", "--group", "notes",
+             "--topic", "notes", "--to-earliest", "--execute"])
+        self.assertEqual(console.call("reset", tokens["deleted"], id="notes", plan="notes,0,1\n", previous="notes,0,0\n")[0], 200)
         alter("changed", "--add-config", "SCRAM-SHA-512=[password=second]")
         alter("deleted", "--delete-config", "SCRAM-SHA-512")
 

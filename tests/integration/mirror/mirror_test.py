@@ -184,6 +184,16 @@ class PenstockSourceTest(MirrorTest):
         self.standby.write("orders", 1, text="new")
         self.assertEqual(len(self.standby.read("orders")), fork - 3 + 1)
 
+    def test_a_selected_topic_without_a_copy_holds_back_the_offsets(self):
+        self.source.create("invoices")
+        self.standby.create("invoices")
+        self.source.commit("job", "orders", 100)
+        self.mirror("create", "old", "--source", self.source.bootstrap, "--topics", "orders,invoices", status=None)
+        self.wait_copied(self.source, "orders")
+        self.source.commit("late", "orders", 50)
+        wait_until(lambda: self.standby.committed("late", "orders") >= 0, WAIT_SECONDS, "a later pass has run")
+        self.assertEqual(self.standby.committed("job", "orders"), 0)
+
     def test_a_job_resumes_no_later_than_its_copied_output_after_a_failover(self):
         self.source.create("invoices")
         self.source.commit("job", "orders", 2)

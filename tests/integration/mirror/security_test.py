@@ -79,7 +79,7 @@ class SecureSourceTest(MirrorTest):
             self.mirror("create", "old", *self.with_password("PLAIN", secure.PASSWORD), "--groups", "")
             self.wait_copied(self.source, "orders")
             self.assertTrue(any(map(has_password, files())))
-            self.mirror("delete", "old")
+            self.mirror("delete", "old", "--force")
             if is_killed:
                 self.standby_cluster.kill()
                 self.standby_cluster.start()

@@ -16,6 +16,7 @@ sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from isolation import use_default_ports  # noqa: E402
 from penstock import BIN, run, wait_until  # noqa: E402
 
+PASSWORD_SOURCE = {"penstock.dev/password-source": "true"}
 INPUTS = pathlib.Path(__file__).resolve().parents[2] / "e2e/strimzi"
 SINGLE_NODE = (INPUTS / "single-node.yaml").read_text()
 
@@ -63,7 +64,7 @@ class ImportTest(unittest.TestCase):
 
     def test_penstock_up_runs_the_result(self):
         manifests = self.directory / "penstock.yaml"
-        secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "passwords"},
+        secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "passwords", "labels": PASSWORD_SOURCE},
                   "data": {"shop": base64.b64encode(b"the-old-password").decode()}}
         imported = self.run_import("-f", INPUTS / "scram.yaml", "-n", "kafka", "--to-namespace", "default", status=2)
         manifests.write_text(f"{imported.stdout}---\n{yaml.safe_dump(secret)}")
@@ -113,7 +114,7 @@ class ImportTest(unittest.TestCase):
         imported = self.penstock("import", "bitnami", "-f", "-", "--release", "shop", "--chart-version", "29.3.14", "--name", "main",
                                  status=2, stdin=yaml.safe_dump(values))
         self.assertNotIn("s3cret", imported.stdout + imported.stderr)
-        secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "shop-kafka-user-passwords"},
+        secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "shop-kafka-user-passwords", "labels": PASSWORD_SOURCE},
                   "data": {"client-passwords": base64.b64encode(b"first,s3cret").decode()}}
         manifests = self.directory / "penstock.yaml"
         manifests.write_text(f"{imported.stdout}---\n{yaml.safe_dump(secret)}")

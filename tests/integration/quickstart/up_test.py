@@ -143,9 +143,10 @@ class UpTest(unittest.TestCase):
             "current-context": "production", "contexts": [{"name": "production", "context": {"cluster": "production"}}],
             "clusters": [{"name": "production", "cluster": {"server": f"http://127.0.0.1:{free_port()}"}}]}))
         apply = ("apply", "-f", self.manifest(ONE_BROKER))
-        for down in (("down",), ("down", "--clean")):
-            self.penstock(*down)
-            self.assertRegex(self.penstock(*apply, status=1), "^penstock apply: the local cluster in .* is not running")
+        self.penstock("down")
+        self.assertRegex(self.penstock(*apply, status=1), "^Using context penstock-local ")
+        self.penstock("down", "--clean")
+        self.assertRegex(self.penstock(*apply, status=1), "^penstock apply: the local cluster in .* is not running")
         self.assertIn("Using context production at http://127.0.0.1:", self.penstock(*apply, "--context", "production", status=1))
         self.home.rmdir()
         self.environment["PENSTOCK_HOME"] = str(self.directory / "other")

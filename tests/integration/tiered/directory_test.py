@@ -304,7 +304,7 @@ class DeletionTest(TieredTest):
         self.broker.start()
         self.delete_records(10)
         self.wait(lambda: self.remote_starts() == [10, 20], "the original deletes after its restart")
-        self.wait(lambda: list(self.bucket.glob("tiered-storage-owner/*.broker-*")), "the original has a heartbeat")
+        self.wait(lambda: list(self.bucket.glob("tiered-storage-owner/*.broker-*.1")), "the original has a heartbeat")
         before = self.objects()
         clone.broker.start()
         clone.delete_records(30)

@@ -58,9 +58,9 @@ std::size_t OffsetExpiry::collect_expired(const Group& group, Now now, RecordLis
     if (group.is_subscribed_to(key.topic) || open_offsets_.contains(key) ||
         !is_expired(group, *value, now.wall_ms, retention_ms / 2)) {
       ++kept;
-    } else if (is_mirrored(context_.topics.view().image(), key.topic)) {
+    } else if (group.protocol_type_name().empty() && is_mirrored(context_.topics.view().image(), key.topic)) {
       // A mirror cannot renew its offsets while its source is lost. Renewing them early leaves the consumers
-      // half of the retention after a promotion.
+      // half of the retention after a promotion. A group that has had members here is not a copy.
       ++kept;
       if (now.wall_ms - value->commit_timestamp < retention_ms / 2) continue;
       kafka::OffsetCommitValue renewed = *value;

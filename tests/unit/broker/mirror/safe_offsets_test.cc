@@ -42,6 +42,15 @@ TEST_F(SafeOffsetsTest, NeedEveryEndToBeKnown) {
   EXPECT_EQ(observe(400, 400, 300), 100);
 }
 
+TEST_F(SafeOffsetsTest, NameATopicThatStandsStillButNotOneThatIsBehind) {
+  for (int i = 0; i < 100; ++i) observe(i, 1000 + i, i);
+  EXPECT_TRUE(safe_.stuck_topics().empty());
+  for (int i = 0; i < 100; ++i) observe(100 + i, 1100 + i, 100);
+  EXPECT_EQ(safe_.stuck_topics(), std::vector<std::string>{"out"});
+  observe(200, 1200, 1200);
+  EXPECT_TRUE(safe_.stuck_topics().empty());
+}
+
 TEST_F(SafeOffsetsTest, FollowARewindAtOnce) {
   EXPECT_EQ(observe(100, 100, 100), 100);
   EXPECT_EQ(observe(150, 150, 100), 100);

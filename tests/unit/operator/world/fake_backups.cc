@@ -123,7 +123,7 @@ AdminResponse FakeBackups::serve(const std::string& host, const std::string& met
   if (is_failing) return respond(502, {{"error", "the server refused"}});
   if (target.starts_with("/v1/backup-pins/")) {
     const std::string name = target.substr(target.rfind('/') + 1);
-    if (method == "PUT") pins.insert(name);
+    if (method == "POST") pins.insert(name);
     if (method == "DELETE") pins.erase(name);
     return respond(200, Json::object());
   }

@@ -133,11 +133,12 @@ class Groups(penstock.BrokerTest):
         self.assertIn("Successful", self.groups("--delete-offsets", "--group", "left", "--topic", "t").stdout)
         self.assertEqual(list(self.committed("left")), [(LONG, 0)])
         self.same_as_javas("--delete-offsets", "--group", "left", "--topic", "nope")
-        self.same_as_javas("--delete-offsets", "--group", "nobody", "--topic", "t:0")
+        self.same_as_javas("--delete-offsets", "--group", "absent", "--topic", "t:0")
         self.assertEqual(self.groups("--delete", "--group", "left", "--group", "other").stdout,
                          "Deletion of requested consumer groups ('left', 'other') was successful.\n")
         self.assertEqual(self.groups("--list").stdout, "")
-        self.same_as_javas("--delete", "--group", "left")
+        self.same_as_javas("--delete", "--group", "absent")
+        self.assertEqual(self.groups("--delete", "--group", "left").returncode, 0)
 
 
 if __name__ == "__main__":

@@ -116,7 +116,8 @@ AdminResponse FakeBackups::serve(const std::string& host, const std::string& met
     if (job.json["state"] == "Running" && !holds_jobs) end_job(job);
     jobs.push_back(job.json);
   }
-  if (method == "POST") return start_job({kube::uid_of(pod), bucket, prefix, Json::parse(body)});
+  if (method == "POST" && target == "/v1/backup-jobs")
+    return start_job({kube::uid_of(pod), bucket, prefix, Json::parse(body)});
   if (target == "/v1/backup-jobs")
     return respond(200,
                    {{"jobs", jobs}, {"restore", {{"state", restore_state}, {"backup", restored_backup}}}});

@@ -19,6 +19,7 @@ namespace {
 
 constexpr base::Duration kAccessCheckInterval = base::seconds(2);
 constexpr base::Duration kAccessRetryInterval = base::seconds(30);
+constexpr base::Duration kLastRecordTimeout = base::seconds(3);
 constexpr std::size_t kSupersededRecordsMax = 8;
 // The topics' IDs only identify the cluster.
 constexpr std::size_t kIdentifyingTopicsMax = 1'000;
@@ -33,6 +34,10 @@ AccessVersion access_version_of(const metadata::MetadataImage& image) {
       credentials += std::hash<std::string>()(name + std::string(base::as_text(credential.stored_key)));
   });
   return {image.acls().version(), credentials};
+}
+
+bool has_access_settings(const metadata::MetadataImage& image) {
+  return image.acls().size() > 0 || !image.scram_users().empty();
 }
 
 bool is_first_unfenced(const metadata::MetadataImage& image, kafka::NodeId self) {
@@ -67,10 +72,12 @@ aio::Task<> AccessRecorder::run(aio::CancelToken cancel) {
   std::optional<AccessVersion> recorded;
   bool has_had_access = false;
   bool is_failing = false;
+  bool is_recorder = false;
   do {
     const metadata::ImagePtr image = links_.image();
-    has_had_access |= image->acls().size() > 0 || !image->scram_users().empty();
-    if (!is_first_unfenced(*image, links_.self())) {
+    has_had_access |= has_access_settings(*image);
+    is_recorder = is_first_unfenced(*image, links_.self());
+    if (!is_recorder) {
       recorded.reset();
       continue;
     }
@@ -85,6 +92,21 @@ aio::Task<> AccessRecorder::run(aio::CancelToken cancel) {
     is_failing = !written;
   } while (
       co_await aio::sleep_for(reactor_, is_failing ? kAccessRetryInterval : kAccessCheckInterval, cancel));
+  // The whole cluster may be stopping, and then no other broker records the last changes.
+  const metadata::ImagePtr image = links_.image();
+  if (is_recorder && (has_had_access || has_access_settings(*image)) && access_version_of(*image) != recorded)
+    co_await record_before_stop(image);
+}
+
+aio::Task<> AccessRecorder::record_before_stop(metadata::ImagePtr image) {
+  aio::CancelSource deadline;
+  const aio::TimerId timer = reactor_.call_after(kLastRecordTimeout, [&deadline] { deadline.cancel(); });
+  const base::Result<> written = co_await record(std::move(image), deadline.token());
+  reactor_.cancel(timer);
+  if (!written) {
+    logger.warn("Failed to record the users and ACLs beside the backups before stopping: {}",
+                written.error().what());
+  }
 }
 
 aio::Task<base::Result<>> AccessRecorder::record(metadata::ImagePtr image, aio::CancelToken cancel) {

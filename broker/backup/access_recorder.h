@@ -4,7 +4,7 @@
 // Only the unfenced broker with the lowest ID writes, and only to a bucket that has a backup.
 //
 // Threads: one reactor. Lifetime: its arguments outlive it, and run() ends before it does.
-// Bounds: one attempt every 2 seconds, or every 30 after a failure.
+// Bounds: one attempt every 2 seconds, or every 30 after a failure. A last one delays a stop by up to 3.
 #pragma once
 
 #include <string>
@@ -29,6 +29,7 @@ class AccessRecorder {
 
  private:
   aio::Task<base::Result<>> record(metadata::ImagePtr image, aio::CancelToken cancel);
+  aio::Task<> record_before_stop(metadata::ImagePtr image);
 
   aio::Reactor& reactor_;
   objects::ObjectStore& store_;

@@ -101,7 +101,7 @@ void account_for_access(const AccessChanges& changes, Progress& progress) {
   }
   if (changes.changed_credentials > 0) {
     progress.record(State::kIncluded, "Users",
-                    fmt::format("The source changed {} after the backup. Only the new passwords work.",
+                    fmt::format("The source changed {} after the backup. The restore takes the new values.",
                                 base::counted(changes.changed_credentials, "SCRAM credential")));
   }
   if (!changes.deleted_grants.empty()) {

@@ -45,8 +45,8 @@ class ClusterRestore {
         suspends_retention_(request.suspends_retention) {}
 
   aio::Task<base::Result<>> run(const Contents& contents) {
-    CO_TRY_ASSIGN(const metadata::Records settings,
-                  co_await read_settings_to_restore(job_, manifest_, contents));
+    CO_TRY_ASSIGN(metadata::Records settings, co_await read_settings_to_restore(job_, manifest_, contents));
+    withhold_unenforced_access(job_, settings);
     for (const TopicEntry& source : contents.topics)
       topics_.push_back({&source, source.name, std::string(replication::kRestoreOwnerPrefix) + marker_});
     if (request_.is_dry_run) warn_of_expired_topics();
@@ -89,7 +89,7 @@ class ClusterRestore {
     co_await account_for_topics(job_, topics_, request_.is_for_new_cluster);
     job_.progress.record(account::State::kIncluded, "Groups",
                          fmt::format("The offsets of {}.", base::counted(std::ssize(groups), "group")));
-    CO_TRY(co_await account_for_settings(cluster_, settings, job_.progress));
+    account_for_settings(cluster_, settings, job_.progress);
     co_return groups;
   }
 

@@ -17,8 +17,7 @@
 #include "kafka/messages/alter_user_scram_credentials_response.h"
 #include "kafka/messages/create_acls_request.h"
 #include "kafka/messages/create_acls_response.h"
-#include "kafka/messages/describe_acls_request.h"
-#include "kafka/messages/describe_acls_response.h"
+#include "kafka/revocation.h"
 
 namespace penstock::backup {
 
@@ -116,22 +115,19 @@ void account_for_kept_config(const kafka::ConfigRecord& config, std::string_view
                               config.value.value_or("")));
 }
 
-aio::Task<base::Result<bool>> has_authorizer(ClusterClient& cluster) {
-  constexpr std::int8_t kAny = 1;
-  const kafka::DescribeAclsRequest request{.resource_type_filter = kAny,
-                                           .resource_name_filter = "",
-                                           .pattern_type_filter = kAny,
-                                           .principal_filter = "",
-                                           .host_filter = "",
-                                           .operation = kAny,
-                                           .permission_type = kAny};
-  bool is_enabled = false;
-  CO_TRY(co_await cluster.retry("cannot list the ACLs", [&]() -> aio::Task<base::Result<>> {
-    CO_TRY_ASSIGN(const auto response, co_await cluster.call(cluster.self(), request));
-    is_enabled = response.error_code != kafka::to_wire(kafka::ErrorCode::kSecurityDisabled);
-    co_return base::Result<>{};
-  }));
-  co_return is_enabled;
+// A cluster may store the ACLs that another node sends, although it does not enforce them.
+bool has_authorizer(const JobContext& job) {
+  return std::ranges::any_of(job.configs.describe_broker(*job.cluster.image(), job.cluster.self()),
+                             [](const metadata::ConfigEntry& config) {
+                               return config.name == "authorizer.class.name" &&
+                                      config.value.value_or("") != "";
+                             });
+}
+
+// Brokers enforce a revocation without an authorizer.
+bool needs_authorizer(const metadata::Record& record) {
+  const auto* acl = std::get_if<kafka::AccessControlEntryRecord>(&record);
+  return acl != nullptr && !kafka::Revocation::from_acl(acl->principal, acl->resource_name);
 }
 
 template <typename Record>
@@ -144,13 +140,22 @@ std::string count_records(const metadata::Records& settings, std::string_view th
 
 }  // namespace
 
-aio::Task<base::Result<>> account_for_settings(ClusterClient& cluster, const metadata::Records& settings,
-                                               Progress& progress) {
+void withhold_unenforced_access(JobContext& job, metadata::Records& settings) {
+  if (std::ranges::none_of(settings, needs_authorizer) || has_authorizer(job)) return;
+  job.progress.record(
+      account::State::kMissing, "Acls",
+      fmt::format("This cluster has no authorizer, so every client has full access. The backup's ACLs and {} "
+                  "are not restored. To get them, restore into a cluster with authorization.",
+                  count_records<kafka::UserScramCredentialRecord>(settings, "SCRAM credential")));
+  std::erase_if(settings, [](const metadata::Record& record) {
+    return needs_authorizer(record) || std::holds_alternative<kafka::UserScramCredentialRecord>(record);
+  });
+}
+
+void account_for_settings(ClusterClient& cluster, const metadata::Records& settings, Progress& progress) {
   using account::State;
   const metadata::ImagePtr image = cluster.image();
-  bool has_acls = false;
   for (const metadata::Record& record : settings) {
-    has_acls |= std::holds_alternative<kafka::AccessControlEntryRecord>(record);
     const auto* config = std::get_if<kafka::ConfigRecord>(&record);
     if (config == nullptr) continue;
     const auto& configs =
@@ -161,15 +166,8 @@ aio::Task<base::Result<>> account_for_settings(ClusterClient& cluster, const met
     if (here != configs.end() && here->second != config->value && !is_replaced)
       account_for_kept_config(*config, here->second, progress);
   }
-  CO_TRY_ASSIGN(const bool keeps_acls, co_await has_authorizer(cluster));
-  if (has_acls && !keeps_acls) {
-    progress.record(
-        State::kMissing, "Acls",
-        "The ACLs are not restored, because this cluster has no authorizer. Every client has access.");
-  } else {
-    progress.record(State::kIncluded, "Acls",
-                    count_records<kafka::AccessControlEntryRecord>(settings, "ACL") + ".");
-  }
+  progress.record(State::kIncluded, "Acls",
+                  count_records<kafka::AccessControlEntryRecord>(settings, "ACL") + ".");
   progress.record(State::kIncluded, "Users",
                   fmt::format("{} and {}. Those that this cluster already has keep their values.",
                               count_records<kafka::UserScramCredentialRecord>(settings, "SCRAM credential"),
@@ -180,7 +178,6 @@ aio::Task<base::Result<>> account_for_settings(ClusterClient& cluster, const met
   progress.record(
       State::kOmitted, "Configs",
       "A backup has no configs of single brokers or listeners, feature levels, Secrets or resources.");
-  co_return base::Result<>{};
 }
 
 bool is_setting(const metadata::Record& record) {
@@ -255,7 +252,8 @@ aio::Task<base::Result<>> restore_access(ClusterClient& cluster, const metadata:
       CO_TRY(co_await restore_quota(cluster, *quota));
   }
   const base::Result<> acls = co_await restore_acls(cluster, settings);
-  // The account has reported a cluster without an authorizer.
+  // Only revocations are left for a cluster without an authorizer, and one without an operator has no use for
+  // them.
   co_return !acls && acls.error().code() == base::Errc::kUnsupported ? base::Result<>{} : acls;
 }
 

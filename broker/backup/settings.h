@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/backup/cluster_state.h"
+#include "broker/backup/job_context.h"
 #include "broker/metadata/records.h"
 #include "kafka/backup/repository.h"
 
@@ -19,9 +20,11 @@ base::Result<std::vector<std::string>> capture_settings(
 // ERRORS: kCorrupt, kUnsupported.
 base::Result<metadata::Records> decode_settings(const std::vector<std::string>& settings);
 
+// Removes the ACLs and the SCRAM credentials if this cluster does not enforce ACLs, because their users would
+// get full access. It reports that in the account.
+void withhold_unenforced_access(JobContext& job, metadata::Records& settings);
 // Accounts for the settings that a restore of the whole cluster would carry over, and changes nothing.
-aio::Task<base::Result<>> account_for_settings(ClusterClient& cluster, const metadata::Records& settings,
-                                               Progress& progress);
+void account_for_settings(ClusterClient& cluster, const metadata::Records& settings, Progress& progress);
 
 // A config that this cluster rejects becomes an entry of the account.
 aio::Task<base::Result<>> restore_configs(ClusterClient& cluster, const metadata::Records& settings,

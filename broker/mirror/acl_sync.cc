@@ -179,9 +179,12 @@ void AclSync::account_for(Findings& findings) const {
   if (!context_.spec.acls) return findings.add(State::kOmitted, "Acls", "ACLs are not selected.");
   findings.add(State::kIncluded, "Acls",
                fmt::format("{} of topics, groups and transactional IDs.", base::counted(selected_, "ACL")));
-  findings.add(State::kOmitted, "Acls",
-               fmt::format("Permissions on the cluster are not copied, and neither are {} of other topics.",
-                           base::counted(unselected_, "ACL")));
+  findings.add(
+      State::kOmitted, "Acls",
+      unselected_ == 0
+          ? "Permissions on the cluster are not copied."
+          : fmt::format("Permissions on the cluster are not copied, and neither are {} of other topics.",
+                        base::counted(unselected_, "ACL")));
   if (withheld_.restrictions > 0)
     findings.add(
         State::kOmitted, "Acls",

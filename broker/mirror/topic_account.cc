@@ -85,9 +85,9 @@ class TopicAccount {
 
   void add_summaries() {
     if (topics_ == 0) return;
-    findings_.add(State::kIncluded, "Topics",
-                  fmt::format("{} with {}, and all records that the source has.",
-                              base::counted(topics_, "topic"), base::counted(partitions_, "partition")));
+    findings_.add(
+        State::kIncluded, "Topics",
+        fmt::format("{} with {}.", base::counted(topics_, "topic"), base::counted(partitions_, "partition")));
     if (!with_accepted_loss_.empty())
       findings_.add(
           State::kAccepted, "Records",

@@ -132,6 +132,13 @@ FollowerPosition FetcherState::Followed::position(const Partition& partition) co
 }
 
 // A leader holds its high watermark for a replica that has caught up, even before that is in the ISR.
+// A new leader's high watermark can be behind what it has compacted, but the start of its epoch cannot.
+bool FetcherState::Followed::has_all_committed(const Partition& partition, Offset high_watermark) const {
+  const Offset end = partition.log_end_offset();
+  return high_watermark != kafka::kNoOffset && end >= high_watermark &&
+         (partition.log().latest_epoch() == epoch || (epoch_start && end >= *epoch_start));
+}
+
 bool FetcherState::Followed::keeps_up(base::MonoTime now) const {
   return has_caught_up || caught_up_at > now - kJoinTime;
 }
@@ -391,9 +398,11 @@ bool FetcherState::check_gaps(Partition& partition, Followed& followed, const Le
   const Offset end = followed.position(partition).fetch_offset;
   // An open transaction outlives its records when retention deletes them, and still needs its marker.
   const bool is_log_empty = partition.log_start_offset() == end && !partition.log().oldest_transaction();
+  // A mirror or a restore appends the gaps of its source, and needs this replica to commit them.
+  const bool is_current = refetch == nullptr && followed.has_all_committed(partition, data.high_watermark);
   GapGuard::Response response{.requested = requested_,
                               .received = received,
-                              .has_gap = has_offset_gap(data.records, end),
+                              .has_gap = !is_current && has_offset_gap(data.records, end),
                               .is_log_empty = refetch != nullptr ? refetch->is_empty() : is_log_empty,
                               .delete_retention_ms = config.compaction.delete_retention_ms,
                               .replica_lag_max = partition.config().replica_lag_max};
@@ -428,10 +437,16 @@ void FetcherState::take_refetched(Partition& partition, Followed& followed, cons
   if (error != ErrorCode::kNone) return back_off(followed, received.monotonic);
   if (followed.refetch->is_probing()) {
     if (answer.diverging_epoch.end_offset < 0) return back_off(followed, received.monotonic);
-    return followed.refetch->set_epoch_start(Offset(answer.diverging_epoch.end_offset));
+    followed.epoch_start = Offset(answer.diverging_epoch.end_offset);
+    return followed.refetch->set_epoch_start(*followed.epoch_start);
   }
   const LeaderData data = data_of(answer);
   spend_quota(partition, followed, data, received.monotonic);
+  if (followed.has_all_committed(partition, data.high_watermark)) {
+    logger.info("Cancelled the refetch of {}, because this replica has all committed records",
+                partition.name());
+    return abandon_refetch(followed);
+  }
   if (!check_gaps(partition, followed, data, received)) return;
   if (followed.refetch->take(data)) {
     followed.failures = 0;

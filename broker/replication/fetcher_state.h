@@ -77,12 +77,15 @@ class FetcherState {
     base::MonoTime caught_up_at = base::MonoTime::min();
     std::optional<base::MonoTime> flush_awaited_since{};
     GapGuard gaps{};
+    std::optional<kafka::Offset> epoch_start{};   // A refetch has learned where the leader's epoch starts.
     std::optional<kafka::Offset> refetch_from{};  // It is set while a refetch waits for its turn.
     std::shared_ptr<LogRefetch> refetch{};
     std::uint32_t refetch_failures = 0;  // In a row.
 
     FollowerPosition position(const Partition& partition) const;
     bool keeps_up(base::MonoTime now) const;
+    // Returns true if the log is known to have every record that the leader can have compacted.
+    bool has_all_committed(const Partition& partition, kafka::Offset high_watermark) const;
     FetchClass fetch_class(const Partition& partition, base::MonoTime now) const;
     bool is_waiting_for_refetch() const { return refetch_from || (refetch && !refetch->wants_records()); }
   };

@@ -111,7 +111,8 @@ std::string_view advice_for(const JobRequest& request, const Outcome& outcome) {
   if (outcome.reason == "BackupNotFound") return "List the backups to check the name and the prefix.\n";
   if (outcome.reason == "BackupCorrupt")
     return "Restore that object in the bucket, or use another backup. Create the next backup with --full.\n";
-  if (outcome.reason == "Conflict") return "Retry when the other job has finished.\n";
+  if (outcome.reason == "Conflict" && request.action != Action::kDelete)
+    return "Retry when the other job has finished.\n";
   if (outcome.reason == "ClusterNotEmpty") return "Restore into a new cluster that has no topics.\n";
   if (outcome.reason == "TopicExists") return "To choose another name, use --topic NAME:NEW_NAME.\n";
   if (outcome.reason == "TopicNotInBackup")

@@ -145,11 +145,13 @@ void on_delivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
   };
   const bool is_stopped =
       message->err == RD_KAFKA_RESP_ERR__PURGE_QUEUE || message->err == RD_KAFKA_RESP_ERR__PURGE_INFLIGHT;
+  // librdkafka also purges its records after a fatal error, which it reports separately.
+  const char* why_stopped = is_interrupted() ? "interrupted before a broker acknowledged the record"
+                                             : "the producer has stopped because of the error above";
   static_cast<Delivery*>(opaque)->fail(
       static_cast<std::int64_t>(reinterpret_cast<std::intptr_t>(message->_private)),
       rd_kafka_topic_name(message->rkt), size(message->key, message->key_len),
-      size(message->payload, message->len),
-      is_stopped ? "interrupted before a broker acknowledged the record" : rd_kafka_err2str(message->err));
+      size(message->payload, message->len), is_stopped ? why_stopped : rd_kafka_err2str(message->err));
 }
 
 Result<Properties> read_producer_properties(const Options& options) {

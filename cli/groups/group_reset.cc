@@ -301,6 +301,10 @@ Task<Result<int>> reset_offsets(AdminClient& admin, GroupRequest request, ResetP
       continue;
     }
     CO_TRY_ASSIGN(offsets, co_await new_offsets(admin, group, request, from_file[group]));
+    if (offsets.empty() && described.state == "Dead" && request.all_topics && !request.all_groups) {
+      fmt::print(stderr, "ERROR Group '{}' does not exist, so it has no offsets to reset\n", group);
+      is_incomplete = true;
+    }
     // If --input-topic was rejected, the offsets stay, and the state that belongs to them must stay too.
     const bool is_rejected = request.kind == GroupKind::kStreams && offsets.empty() && !request.all_topics;
     is_incomplete = is_incomplete || is_rejected;

@@ -92,9 +92,11 @@ Result<> add_next_row(std::string_view& text, const std::optional<std::string>& 
   TRY_ASSIGN(const auto offset, csv_number(base::ConfigType::kLong, "offset", fields[first + 2]));
   // Blanks can be part of a group id, but not of a topic name.
   const std::string topic = unescaped_csv_name(base::trim_config_value(fields[first]));
-  plan[names_group ? unescaped_csv_name(fields[0]) : *group][{topic, static_cast<std::int32_t>(partition)}] =
-      offset;
-  return {};
+  auto& offsets = plan[names_group ? unescaped_csv_name(fields[0]) : *group];
+  const auto row = offsets.try_emplace({topic, static_cast<std::int32_t>(partition)}, offset).first;
+  if (row->second == offset) return {};
+  return fail(Errc::kInvalidArgument, fmt::format("an earlier row has the offset {} for partition {}",
+                                                  row->second, row->first.to_string()));
 }
 
 // Kafka's writer quotes all that is long, and whatever has a character below '-'.

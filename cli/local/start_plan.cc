@@ -111,6 +111,17 @@ Result<> check_cluster_stays(const LocalHome& home, const std::string& manifests
                   manifests, last->manifests));
 }
 
+// scripts/quickstart names its manifest in every start, also when the user has only forgotten --secure.
+Result<> check_security_stays(const LocalHome& home, const std::string& manifests) {
+  const std::optional<StartPlan> last = read_last_start(home).value_or(std::nullopt);
+  if (!last || !last->is_secure || !manifests.ends_with("/manifests/quickstart.yaml")) return {};
+  return fail(Errc::kConflict,
+              fmt::format("The cluster was last started with --secure, and {} would serve its records "
+                          "without authentication. Pass --secure again, or delete the cluster and its data "
+                          "with `PENSTOCK_HOME={} penstock down --clean`.",
+                          manifests, diagnosis::shell_word(home.path())));
+}
+
 template <typename Address>
 bool is_address_in_use(int family, const Address& address) {
   const int fd = ::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -130,10 +141,12 @@ Result<StartPlan> choose_start_plan(const LocalHome& home, const std::optional<s
   if (manifests) {
     TRY_ASSIGN(std::string path, resolve_manifests(*manifests));
     TRY(check_cluster_stays(home, path));
+    TRY(check_security_stays(home, path));
     return StartPlan{std::move(path), is_secure};
   }
   TRY_ASSIGN(const std::optional<StartPlan> last, read_last_start(home));
   if (!last) TRY(check_no_unrecorded_cluster(home, is_secure));
+  is_secure = is_secure || (last && last->is_secure);
   if (!last || is_unmodified_default(home, *last))
     return StartPlan{home.file(default_manifest_name(is_secure)), is_secure};
   if (is_secure && !last->is_secure) {

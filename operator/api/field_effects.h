@@ -13,7 +13,7 @@
 
 namespace penstock::api {
 
-// kRestart restarts pods, and kMove copies replicas. kLoss deletes data or leaves it behind.
+// kRestart restarts pods, and kMove copies replicas. kLoss deletes data, exposes it or leaves it behind.
 enum class Effect : std::uint8_t { kNone, kRestart, kMove, kLoss };
 
 struct FieldEffect {

@@ -16,6 +16,8 @@ using enum Effect;
 
 bool is_turned_off(const Json& before, const Json& after) { return before == true && after != true; }
 
+bool is_removed(const Json& /*before*/, const Json& after) { return after.is_null(); }
+
 bool is_any_change(const Json& /*before*/, const Json& /*after*/) { return true; }
 
 // Without a number, all backups are kept.
@@ -50,9 +52,11 @@ constexpr auto kClusterFields = std::to_array<FieldEffect>({
     {"voters version image topicDefaults/* resources/* podTemplate/* inheritedMetadata/* state nodeTLS",
      kRestart},
     {"pools/resources/* pools/podTemplate/* pools/inheritPodTemplate serviceAccountAnnotations", kRestart},
-    {"listeners/* authorization/* certificates/* objectStorage/* backups/objectStorage/*", kRestart},
+    {"listeners/* certificates/* objectStorage/* backups/objectStorage/*", kRestart},
     {"replicas pools/name pools/roles pools/replicas rack/topologyKey balancing/*", kMove},
     {"config", kLoss},
+    {"authorization/*", kLoss, is_removed,
+     "ACLs are no longer enforced, so every user can read and delete every topic"},
     {"backups/keep", kLoss, is_lowered, "scheduled backups beyond that number are deleted from the bucket"},
     {"backups/keepFor", kLoss, is_shortened,
      "scheduled backups that only their age has protected are deleted, if backups.keep is set"},

@@ -280,6 +280,19 @@ def backup_too_old(world):
 
 
 @cause
+def retention_held(world):
+    with world.topic("audit", "1:2") as topic:
+        world.write(topic)
+        world.backup(world.nodes[1], "create", "held")
+    world.backup(world.nodes[1], "restore", "held", "--topic", "audit:restored", "--suspend-retention")
+    world.fires({"topic": "restored"})
+    world.backup(world.nodes[1], "release-retention", "--topic", "restored")
+    world.tool("kafka-topics", "--delete", "--topic", "restored")
+    for node in world.nodes.values():
+        world.backup(node, "delete", "held", "--yes", "--ignore-not-found")
+
+
+@cause
 def mirror_behind(world):
     def mirror(*arguments):
         run([BIN / "penstock", "mirror", *arguments, "--bootstrap-server", world.nodes[1].bootstrap])

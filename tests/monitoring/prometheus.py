@@ -53,7 +53,7 @@ def rendered(template):
 
 def shortened(rules):
     """The text of a rule file with seconds for its minutes and hours. Only durations change."""
-    rules = re.sub(r"for: \d+m", "for: 2s", rules)
+    rules = re.sub(r"for: \d+[mh]", "for: 2s", rules)
     rules = re.sub(r"\[(5m|10m|15m)\]", "[20s]", rules)
     rules = re.sub(r"\[(30m|\d+h)\]", "[60s]", rules)
     return re.sub(r"(_seconds\)) > \d{3,}", r"\1 > 5", rules)

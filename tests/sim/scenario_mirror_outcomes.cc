@@ -85,9 +85,15 @@ class MirrorOutcomes {
   void promote(std::string_view mode) {
     spec_.promote = {{{"*"}, std::string(mode)}};
     standby_.apply(spec_);
-    for (const char* topic : kApplicationTopics)
-      site().expect([&] { return standby_.topic_config(topic, kafka::kReadOnlyConfig).empty(); },
-                    std::string(topic) + " is not promoted");
+    const auto is_promoted = [this](const char* topic) {
+      return standby_.topic_config(topic, kafka::kReadOnlyConfig).empty();
+    };
+    if (site().cluster.run_until([&] { return std::ranges::all_of(kApplicationTopics, is_promoted); },
+                                 5 * kPatience) ||
+        has_failed())
+      return;
+    site().cluster.history.violation("a topic is not promoted: " +
+                                     mirror::state_json(standby_.read_state()).dump());
   }
 
   void cut_over() {

@@ -177,10 +177,12 @@ Format the data directory before the first start. See `penstock-broker format --
 
 static base::Result<> apply_options(const Options& options, base::Properties& properties) {
   for (const auto& [key, text] : options.overrides) properties[key] = text;
+  if (options.is_for_format)
+    std::erase_if(properties, [](const auto& entry) { return entry.first.ends_with("sasl.jaas.config"); });
   TRY(apply_config_providers(properties));
   if (const std::string& path = options.pod.addresses_path; !path.empty()) {
     TRY_ASSIGN(const base::Properties addresses,
-               read_properties("--addresses", path, options.warns_about_utf8));
+               read_properties("--addresses", path, !options.is_for_format));
     TRY(fill_addresses(addresses, properties));
   }
   TRY(apply_ordinal(options.pod, properties));
@@ -189,7 +191,7 @@ static base::Result<> apply_options(const Options& options, base::Properties& pr
 
 base::Result<base::Properties> load_properties(const Options& options) {
   TRY_ASSIGN(base::Properties properties,
-             read_properties("--config", options.config_path, options.warns_about_utf8));
+             read_properties("--config", options.config_path, !options.is_for_format));
   TRY(apply_options(options, properties));
   return properties;
 }

@@ -20,8 +20,9 @@ struct Options {
   // `config_path` was given without --config, as kafka-server-start.sh takes it.
   bool has_kafka_syntax = false;
   base::Properties overrides;
-  // The format command clears this, because it prints only what kafka-storage.sh prints.
-  bool warns_about_utf8 = true;
+  // The format command prints only what kafka-storage.sh prints, and may run without the passwords of a
+  // start.
+  bool is_for_format = false;
   PodOptions pod;
   // Format an empty data directory before the start; the arguments are those of the format command.
   bool format_if_empty = false;

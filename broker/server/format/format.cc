@@ -244,7 +244,7 @@ base::Result<Options> config_options(const Arguments& arguments) {
   if (arguments.config.empty()) return fail(Errc::kInvalidArgument, "--config is required");
   Options options;
   options.config_path = arguments.config;
-  options.warns_about_utf8 = false;
+  options.is_for_format = true;
   for (const auto& text : arguments.overrides) {
     const auto equals = text.find('=');
     if (equals == std::string::npos) {

@@ -31,7 +31,7 @@ std::set<std::string> local_hosts(const ClusterContext& context) {
   const Json& service = context.deps.store.services.find(context.cluster.meta.ns,
                                                          resources::bootstrap_service_name(context.cluster));
   for (const Json& ingress : kube::list_at(service, "/status/loadBalancer/ingress"))
-    hosts.insert(kube::text_at(ingress, "/ip", "localhost"));
+    hosts.insert(kube::text_at(ingress, "/hostname", "localhost"));
   return hosts;
 }
 

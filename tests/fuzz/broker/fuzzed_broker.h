@@ -87,7 +87,8 @@ class FuzzedBroker {
     return received;
   }
 
-  net::HttpReply call_admin_api(const net::HttpRequest& request) {
+  net::HttpReply call_admin_api(net::HttpRequest request) {
+    request.authorization = "Bearer token";
     std::optional<net::HttpReply> reply;
     run_->control().post([&] { aio::start_detached(call_route(request, reply)); });
     run_until([&reply] { return reply.has_value(); }, "an admin request gets no response");
@@ -109,6 +110,7 @@ class FuzzedBroker {
     network_.set_delay_max(base::microseconds(100));
     network_.power_on("n1");
     disk_.begin_process();
+    base::write_file_atomically(disk_, "/data/admin-token", base::as_bytes("token")).value();
     run_ = std::make_unique<sim::Run>(network_, disk_, "n1", 2, properties(), sim::MachineClock());
     run_->start();
     run_until([this] { return run_->started.has_value(); }, "the broker does not start");
@@ -134,6 +136,7 @@ class FuzzedBroker {
         {"log.dirs", "/data"},
         {"num.partitions", "2"},
         {"penstock.admin.listener", "127.0.0.1:9640"},
+        {"penstock.admin.token.file", "/data/admin-token"},
         {"group.initial.rebalance.delay.ms", "0"},
         {"transaction.state.log.min.isr", "1"},
         {"share.coordinator.state.topic.min.isr", "1"},

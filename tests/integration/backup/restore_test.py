@@ -141,6 +141,29 @@ class RestoreTest(BackupTest):
         restore("later", {"allow.everyone.if.no.acl.found": "true"},
                 admin.AclBinding("topic", "events", "literal", "Deleted:User:bob", "*", "read", "deny"))
 
+    def backup_with_a_user(self):
+        source = self.site("source", overrides=AUTHORIZER)
+        credential = admin.ScramCredentialInfo(admin.ScramMechanism.SCRAM_SHA_512, 4096)
+        results(source.admin.alter_user_scram_credentials([admin.UserScramCredentialUpsertion("alice", credential, b"pw")]))
+        results(source.admin.create_acls([ACL]))
+        source.job("Create", "first")
+        return source
+
+    def test_a_user_that_is_deleted_just_before_a_stop_stays_deleted(self):
+        source = self.backup_with_a_user()
+        results(source.admin.alter_user_scram_credentials([admin.UserScramCredentialDeletion("alice", admin.ScramMechanism.SCRAM_SHA_512)]))
+        source.broker.stop()
+        target = self.site("target", overrides=AUTHORIZER)
+        target.job("Restore", "first", prefix="source")
+        self.assertEqual(target.admin.describe_user_scram_credentials().result(WAIT_SECONDS), {})
+
+    def test_a_cluster_without_an_authorizer_gets_no_user_that_acls_restricted(self):
+        self.backup_with_a_user()
+        target = self.site("target")
+        account = target.job("Restore", "first", prefix="source")["account"]
+        self.assertIn(("Acls", "Missing"), [(entry["item"], entry["state"]) for entry in account])
+        self.assertEqual(target.admin.describe_user_scram_credentials().result(WAIT_SECONDS), {})
+
     def test_backups_share_their_objects_until_the_last_one_is_deleted(self):
         source = self.site("source")
         source.create("events")

@@ -139,6 +139,7 @@ class Groups(penstock.BrokerTest):
         self.assertEqual(self.groups("--list").stdout, "")
         self.same_as_javas("--delete", "--group", "absent")
         self.assertEqual(self.groups("--delete", "--group", "left").returncode, 0)
+        self.assertEqual(self.groups("--reset-offsets", "--group", "left", "--all-topics", "--to-earliest", "--execute").returncode, 1)
 
 
 if __name__ == "__main__":

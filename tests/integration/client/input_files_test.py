@@ -63,7 +63,9 @@ class InputFiles(penstock.BrokerTest):
 
         self.assertIn("'interceptor.classes'", self.produce("", "interceptor.classes=com.example.Audit\n").stderr)
         self.assert_rejected(self.produce("", "# Tuning\n\nlinger.ms=5s\n", check=False), "input: line 3: Invalid value '5s'")
-        self.assertIn("max.block.ms", self.tool("console-producer", "--topic", "missing", "--max-block-ms", 1, input_text="x\n").stderr)
+        late = self.tool("console-producer", "--topic", "missing", "--max-block-ms", 1, input_text="x\n", check=False)
+        self.assertEqual(late.returncode, 1)
+        self.assertIn("max.block.ms", late.stderr)
 
     def test_consumer_properties(self):
         self.produce("a\n")

@@ -76,8 +76,8 @@ class ProducerPerfTest(unittest.TestCase):
 
     def test_refused_records_and_a_missing_topic_are_reported(self):
         self.create("small", "1", "--config", "max.message.bytes=500")
-        refused = run(self.command("small", 40, "--record-size", "9000"))
-        self.assertEqual(refused.stderr.splitlines()[-1], "ERROR Records that were not sent: 40")
+        refused = run(self.command("small", 40, "--record-size", "9000"), check=False)
+        self.assertEqual((refused.returncode, refused.stderr.splitlines()[-1]), (1, "ERROR Records that were not sent: 40"))
         missing = run(self.command("missing", 1, "--record-size", "1", "--command-property", "max.block.ms=200"),
                       check=False)
         self.assertEqual(missing.returncode, 1)

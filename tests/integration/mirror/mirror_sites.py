@@ -145,4 +145,15 @@ class MirrorTest(unittest.TestCase):
     def wait_copied(self, source: Side, topic: str, partition: int = 0) -> None:
         self.wait_status(lambda status: len(status["topics"].get(topic, {}).get("sourceEndOffsets", [])) > partition,
                          f"{topic} is measured")
-        wait_until(lambda: self.standby.bounds(topic, partition) == source.bounds(topic, partition), WAIT_SECONDS, f"{topic} is copied")
+
+        def is_copied() -> bool:
+            try:
+                return self.standby.bounds(topic, partition) == source.bounds(topic, partition)
+            except ck.KafkaException as error:
+                # librdkafka's admin client does not retry with the leader epoch of a restarted broker.
+                if error.args[0].code() != ck.KafkaError.FENCED_LEADER_EPOCH:
+                    raise
+                self.standby.admin.list_topics(topic, timeout=WAIT_SECONDS)
+                return False
+
+        wait_until(is_copied, WAIT_SECONDS, f"{topic} is copied")

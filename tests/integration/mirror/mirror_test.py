@@ -187,6 +187,7 @@ class PenstockSourceTest(MirrorTest):
     def test_a_selected_topic_without_a_copy_holds_back_the_offsets(self):
         self.source.create("invoices")
         self.standby.create("invoices")
+        self.standby.write("invoices", 1)
         self.source.commit("job", "orders", 100)
         self.mirror("create", "old", "--source", self.source.bootstrap, "--topics", "orders,invoices", status=None)
         self.wait_copied(self.source, "orders")

@@ -8,6 +8,7 @@ import re
 import shlex
 import shutil
 import socket
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -110,12 +111,23 @@ class ScriptTest(unittest.TestCase):
         lines = [line for line in told.splitlines() if line.startswith("  ") and "/client/" in line]
         printed = [run(["bash", "-c", f"cd {shlex.quote(str(ROOT))} && {line}"]).stdout for line in lines]
         self.assertEqual([text.removeprefix("__remote_log_metadata\n") for text in printed], ["", "hello\n", "test\n"])
-        created = run([BIN / "penstock", "backup", "create", "--kubeconfig", home / "kubeconfig"], timeout=120)
+        created = run([BIN / "penstock", "backup", "create", "first", "--kubeconfig", home / "kubeconfig"], timeout=120)
         self.assertIn("Created backup", created.stdout)
         self.assertEqual(ask(console_in(told), "topics")[0], 401)
         password = (home / "client/password").read_text().strip()
         self.assertEqual(ask(console_in(told), "login", {"user": "admin", "password": password})[0], 200)
-        self.assertIn("it is already running with", run([*command, "--detach"], check=False).stderr)
+        self.assertIn("Pass --secure again", run([*command, "--detach"], check=False).stderr)
+
+        # A second cluster on the same port gets another bootstrap address, which its certificate must cover.
+        kubeconfig = ("--kubeconfig", home / "kubeconfig")
+        run([BIN / "penstock", "backup", "restore", "first", "--like", "demo", "--to", "copy", *kubeconfig], timeout=180)
+        clusters = json.loads(run([BIN / "penstock", "status", *kubeconfig, "-o", "json"]).stdout)["clusters"]
+        host, port = next(cluster["bootstrapServers"] for cluster in clusters if cluster["name"] == "copy").split(":")
+
+        def certificate():
+            return run(["openssl", "x509", "-noout", "-ext", "subjectAltName"], input_text=ssl.get_server_certificate((host, int(port)))).stdout
+
+        wait_until(lambda: f"IP Address:{host}" in certificate(), 60, f"the certificate covers {host}")
 
     def test_a_mistake_in_the_manifest_is_told_where_one_looks(self):
         directory = pathlib.Path(tempfile.mkdtemp(prefix="penstock-script-"))

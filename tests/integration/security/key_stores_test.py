@@ -142,8 +142,10 @@ class KeyStores(unittest.TestCase):
         # The same CA has issued this certificate, and to the super user's name.
         folder = self.directory / "namesake"
         folder.mkdir()
-        namesake = key_store(self.pkcs12("namesake", Identity(folder, "app", self.issuer)))
-        self.assertEqual(self.list_acls(namesake, "several").returncode, 0)
+        identity = Identity(folder, "app", self.issuer)
+        identity.both.write_text(identity.both.read_text() + self.issuer.certificate.read_text())
+        namesake = key_store(self.pkcs12("namesake", identity))
+        self.assertEqual(self.list_acls(namesake, "jks").returncode, 0)
         self.assertEqual(self.list_acls(namesake, "both").returncode, 1)
 
     def test_tools_trust_a_pkcs12_file_without_keys(self):

@@ -295,7 +295,7 @@ class DeletionTest(TieredTest):
         self.create()
         self.write_remote(3)
         self.broker.stop()
-        clone = TieredTest()
+        clone = DeletionTest()
         self.addCleanup(clone.doCleanups)
         clone.start(overrides={"penstock.object.store.directory": str(self.bucket)})
         clone.broker.stop()

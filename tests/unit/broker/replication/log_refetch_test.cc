@@ -97,6 +97,12 @@ class Replicas {
   void end_transaction(std::int64_t producer, bool is_commit) {
     append(storage::marker(producer, 0, is_commit, 0, reactor_.wall_ms()));
   }
+  // As from a mirror, the record follows a gap, and is not committed until the follower has it.
+  void put_after_gap(const std::string& key) {
+    kafka::RecordBatchBuilder builder({.base_offset = leader_->log_end_offset() + 5, .leader_epoch = epoch_});
+    builder.append(reactor_.wall_ms(), base::as_bytes(key), base::as_bytes(key));
+    ASSERT_TRUE(leader_->append_as_follower(builder.build().value(), reactor_.wall_ms()));
+  }
   void overwrite_fillers() {
     for (int i = 0; i < kFillerKeys; ++i)
       put("filler" + std::to_string(i), std::to_string(leader_->log_end_offset().value()));
@@ -374,6 +380,20 @@ TEST(LogRefetch, ALeaderThatLostItsHighWatermarkIsCopiedUpToItsEpochStart) {
   ASSERT_TRUE(replicas.catch_up());
   expect_same_state(replicas);
   EXPECT_EQ(replicas.refetches(), 1);
+}
+
+TEST(LogRefetch, AFollowerThatHasAllCommittedRecordsAppendsTheGapsOfAMirror) {
+  for (const bool has_new_leader : {false, true}) {
+    Replicas replicas(0);
+    replicas.put("kept", "old");
+    ASSERT_TRUE(replicas.catch_up());
+    replicas.wait(hours(100));
+    if (has_new_leader) replicas.elect_leader();
+    replicas.put_after_gap("copied");
+    ASSERT_TRUE(replicas.catch_up()) << has_new_leader;
+    expect_same_state(replicas);
+    EXPECT_FALSE(replicas.has_unfinished_files());
+  }
 }
 
 TEST(LogRefetch, AnOpenTransactionWhoseRecordsWereDeletedStillGetsItsEnd) {

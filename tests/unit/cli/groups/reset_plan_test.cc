@@ -48,7 +48,7 @@ TEST(ResetPlan, NamesDoNotBecomeFormulasAndReadBack) {
 
 TEST(ResetPlan, ABadLineIsNamed) {
   for (const char* line : {"t,0", "t,0,", "t,,5", "t;0;5", "\"t\"x,0,5", "t,x,5", "t,0,-1", "t,0,5,6,7",
-                           "\"t,0,5", "t,0,99999999999999999999"}) {
+                           "\"t,0,5", "t,0,99999999999999999999", "t,0,6"}) {
     const auto plan = parse_reset_plan(std::string("t,0,5\n") + line, "g");
     ASSERT_FALSE(plan.has_value()) << line;
     EXPECT_TRUE(plan.error().what().starts_with("line 2: ")) << plan.error().what();

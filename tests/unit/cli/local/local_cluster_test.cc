@@ -107,10 +107,12 @@ TEST_F(LocalHomeTest, CleaningDoesNotFollowLinks) {
   EXPECT_TRUE(fs::exists(home_.file("run/supervisor.pid")));
 }
 
-TEST_F(LocalHomeTest, UnmodifiedDefaultsReplaceEachOther) {
-  EXPECT_EQ(read_listener_ports(start({}, true)).all, std::set<int>{9094});
+TEST_F(LocalHomeTest, TheSecureDefaultReplacesThePlainOneAndStays) {
   EXPECT_EQ(read_listener_ports(start({}, false)).all, std::set<int>{9092});
-  EXPECT_EQ(read_listener_ports(start({}, true)).bootstrap, 9094);
+  EXPECT_EQ(read_listener_ports(start({}, true)).all, std::set<int>{9094});
+  EXPECT_EQ(read_listener_ports(start({}, false)).bootstrap, 9094);
+  append("manifests/quickstart.yaml", std::string(default_manifest_text(false)));
+  EXPECT_FALSE(choose_start_plan(home_, home_.file("manifests/quickstart.yaml"), false));
 }
 
 TEST_F(LocalHomeTest, ADefaultNeverReplacesTheUsersManifests) {
@@ -150,6 +152,7 @@ TEST_F(LocalHomeTest, ManifestsWithoutAClusterDoNotReplaceThoseWithOne) {
 TEST_F(LocalHomeTest, OnlyANewDefaultGetsObjectStorage) {
   for (const bool is_secure : {false, true})
     EXPECT_GT(fs::file_size(start({}, is_secure).manifests), default_manifest_text(is_secure).size());
+  fs::remove(home_.file("state/last-start"));
   ASSERT_TRUE(home_.write("default-manifests/quickstart.yaml", default_manifest_text(false)));
   EXPECT_EQ(fs::file_size(start({}, false).manifests), default_manifest_text(false).size());
   EXPECT_FALSE(choose_start_plan(home_, {}, true)) << "a manifest without the storage counts as edited";

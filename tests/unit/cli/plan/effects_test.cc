@@ -40,6 +40,7 @@ TEST(PlanEffects, ChangesThatDeleteDataAreNotHarmless) {
   expect_loss_one_way("KafkaCluster", "replicas: 3", "undeleteWindow: 90m");
   expect_loss_one_way("KafkaCluster", "replicas: 3", "backups: {schedule: '@daily', keep: 1}");
   expect_status(2, "KafkaCluster", nullptr, "backups: {schedule: '@daily', keep: 1}");
+  expect_loss_one_way("KafkaCluster", "certificates: {}, authorization: {type: Simple}", "certificates: {}");
   expect_loss_one_way("KafkaBackup", "pinned: true", "pinned: false");
   expect_status(3, "KafkaRestore", "suspendRetention: true", "suspendRetention: false");
   expect_loss_one_way("KafkaMirror", "acceptDataLoss: [a]", "acceptDataLoss: [b, a]");

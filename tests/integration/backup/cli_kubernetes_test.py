@@ -62,7 +62,8 @@ class CommandKubernetesTest(LocalClusterTest):
         self.pin("first", True)
         self.assertEqual(self.backup("delete", "first", "--kafka", "demo", "--yes", status=1)["reason"], "Pinned")
         location = self.api(f"{RESOURCES}/kafkabackups/first")["status"]["location"]
-        self.assertIn("is pinned", self.backup("delete", "first", "--store", location, "--yes", status=1))
+        refused = run([BIN / "penstock", "backup", "delete", "first", "--store", location, "--yes"], check=False)
+        self.assertEqual((refused.returncode, "is pinned" in refused.stderr), (1, True), refused.stderr)
         self.pin("first", False)
         self.backup("delete", "first", "--kafka", "demo", "--yes")
         self.assertEqual(self.backup("list", "--kafka", "demo")["backups"], [])

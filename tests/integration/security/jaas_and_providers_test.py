@@ -55,8 +55,8 @@ class JaasAndProviders(unittest.TestCase):
         cls.addClassCleanup(cls.broker.stop)
 
     def run_program(self, program, *arguments, options=None, **more):
-        done = penstock.run(["env", f"KAFKA_OPTS={self.options if options is None else options}", penstock.BIN / program, *arguments],
-                            check=False, **more)
+        environment = (f"KAFKA_OPTS={self.options if options is None else options}", "FRANK=canary-frank")
+        done = penstock.run(["env", *environment, penstock.BIN / program, *arguments], check=False, **more)
         self.assertNotIn("canary", done.stdout + done.stderr)
         return done
 

@@ -79,7 +79,7 @@ class KubectlTest(InstallationChecks, ProductionTest):
         self.assertEqual(self.plugin(*consume).stdout, "admin\n")
 
     def test_a_password_is_read_only_from_a_secret_that_is_meant_for_it(self):
-        self.kubectl("create", "secret", "generic", "database", "--from-literal=password=a-password-of-another-system")
+        self.apply(labeled("v1", "Secret", "database", stringData={"password": "a-password-of-another-system"}))
         source = {"type": "ScramSha512", "passwordSecretRef": {"name": "database", "key": "password"}}
         self.apply(labeled("penstock.dev/v1alpha1", "KafkaUser", "reader", spec={"clusterRef": {"name": "demo"}, "authentication": source}))
         wait_until(lambda: condition(self.get("kafkauser", "reader"), "Ready").get("reason") == "NoPassword", READY_SECONDS, diagnostics)

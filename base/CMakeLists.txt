@@ -1,6 +1,6 @@
-penstock_module(base LIBS fmt::fmt spdlog::spdlog)
+penstock_module(base LIBS fmt::fmt spdlog::spdlog ${ABSEIL_LIBRARIES})
 penstock_unit_tests(base)
-penstock_module(base/aio DEPS base LIBS Boost::system Threads::Threads ${SYMBOLIZE_LIBRARIES})
+penstock_module(base/aio DEPS base LIBS Boost::system Threads::Threads)
 penstock_unit_tests(base/aio)
 
 # These modules pass the bytes of segments on in large blocks, so little time is spent in their own code.

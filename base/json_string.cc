@@ -4,22 +4,9 @@
 
 #include <fmt/core.h>
 
-namespace penstock::base {
+#include "base/text_decoding.h"
 
-// Source: RFC 3629, section 4.
-std::size_t utf8_sequence_bytes(std::string_view text) {
-  const auto first = static_cast<std::uint8_t>(text.front());
-  if (first < 0xc2 || first > 0xf4) return 0;
-  const std::size_t size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  if (text.size() < size) return 0;
-  std::uint8_t low = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
-  std::uint8_t high = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
-  for (std::size_t i = 1; i < size; ++i, low = 0x80, high = 0xbf) {
-    const auto next = static_cast<std::uint8_t>(text[i]);
-    if (next < low || next > high) return 0;
-  }
-  return size;
-}
+namespace penstock::base {
 
 std::string json_string(std::string_view text) {
   std::string out = "\"";

@@ -8,9 +8,6 @@
 
 namespace penstock::base {
 
-// Of the character of several bytes that `text` begins with; 0 when there is none. REQUIRES: it is not empty.
-std::size_t utf8_sequence_bytes(std::string_view text);
-
 // A byte that is no part of UTF-8 becomes U+FFFD.
 std::string json_string(std::string_view text);
 // A client ID or a user name may have any bytes. This writes all but plain ASCII as %XX.

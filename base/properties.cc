@@ -56,15 +56,14 @@ Result<std::string> take_unicode_escapes(std::string_view& text) {
     units += static_cast<char16_t>(unit);
     text.remove_prefix(2 + kDigits);
   }
-  return utf16_to_utf8(units);
+  if (auto characters = utf16_to_utf8(units)) return std::move(*characters);
+  return fail(Errc::kInvalidArgument, R"(a \uXXXX escape is half of a surrogate pair)");
 }
 
 Result<std::string> unescape_property(std::string_view raw, bool& has_utf8) {
-  const bool is_utf8 = is_well_formed_utf8(raw);
-  has_utf8 |= is_utf8 && std::ranges::any_of(raw, [](unsigned char c) { return c >= 0x80; });
-  const std::string decoded = is_utf8 ? std::string(raw) : latin1_to_utf8(raw);
+  has_utf8 |= std::ranges::any_of(raw, [](unsigned char c) { return c >= 0x80; });
   std::string out;
-  for (std::string_view text = decoded; !text.empty();) {
+  for (std::string_view text = raw; !text.empty();) {
     if (text.starts_with("\\u")) {
       TRY_ASSIGN(const std::string characters, take_unicode_escapes(text));
       out += characters;
@@ -88,6 +87,8 @@ Result<> split_property(std::string_view line, PropertyEntry& entry) {
   std::string_view value = skip_property_blanks(line.substr(key_size));
   if (value.starts_with('=') || value.starts_with(':')) value = skip_property_blanks(value.substr(1));
   TRY_ASSIGN(entry.key, unescape_property(line.substr(0, key_size), entry.has_utf8));
+  if (!is_well_formed_utf8(line))
+    return fail(Errc::kInvalidArgument, fmt::format("'{}' {}", replace_invalid_utf8(entry.key), kNotUtf8));
   TRY_ASSIGN(entry.value, unescape_property(value, entry.has_utf8));
   return {};
 }
@@ -98,9 +99,10 @@ Result<> visit_property_entries(std::string_view bytes, const Visit& visit) {
     return fail(Errc::kLimitExceeded,
                 fmt::format("a properties file may have at most {} bytes", kPropertiesBytesMax));
   }
-  const std::string decoded = decode_by_byte_order_mark(bytes);
+  const auto decoded = decode_by_byte_order_mark(bytes);
+  if (!decoded) return fail(decoded.error().context("line 1"));
   int lines_read = 0;
-  for (std::string_view text = decoded; !text.empty();) {
+  for (std::string_view text = *decoded; !text.empty();) {
     PropertyEntry entry;
     entry.line = lines_read + 1;
     const std::string line = take_logical_line(text, lines_read);

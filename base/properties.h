@@ -1,9 +1,8 @@
 // The reader of .properties files, for the broker, the operator and the tools. base/config.h declares
 // parse_properties(), which returns the same entries as a map.
 //
-// The syntax is that of java.util.Properties. Kafka reads the bytes as ISO-8859-1, and so does this reader,
-// with two exceptions: a byte order mark selects the encoding, and a key or value that is well-formed UTF-8
-// is read as UTF-8. Earlier releases read and wrote such files, and a path in them must not change.
+// The syntax is that of java.util.Properties. The text is UTF-8, or what its byte order mark says, while
+// Kafka reads it as ISO-8859-1. A comment may hold any bytes.
 //
 // Threads: pure functions.
 #pragma once

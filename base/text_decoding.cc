@@ -1,117 +1,64 @@
 #include "base/text_decoding.h"
 
-#include <cstddef>
-#include <cstdint>
-#include <optional>
+#include <iterator>
 
-#include "base/json_string.h"
+#include <boost/locale/utf.hpp>
 
 namespace penstock::base {
 namespace {
 
-constexpr std::string_view kReplacementCharacter = "\uFFFD";
+namespace utf = boost::locale::utf;
 
-void append_code_point(std::uint32_t code, std::string& out) {
-  if (code < 0x80) {
-    out += static_cast<char>(code);
-    return;
+// Returns the size of the longest prefix that is UTF-8.
+std::size_t valid_utf8_bytes(std::string_view text) {
+  for (const char *at = text.begin(), *start = at; at != text.end(); start = at) {
+    if (!utf::is_valid_codepoint(utf::utf_traits<char>::decode(at, text.end())))
+      return static_cast<std::size_t>(start - text.begin());
   }
-  const unsigned continuations = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  out += static_cast<char>((0xff80U >> continuations) | (code >> (6 * continuations)));
-  for (unsigned i = continuations; i-- > 0;) out += static_cast<char>(0x80U | ((code >> (6 * i)) & 0x3fU));
+  return text.size();
 }
 
-void append_replacement(std::string_view replacement, DecodedText& decoded) {
-  if (decoded.first_invalid_line == 0) decoded.first_invalid_line = 1 + count_line_breaks(decoded.text);
-  decoded.text += replacement;
-}
+}  // namespace
 
-DecodedText decode_utf16(std::u16string_view units, std::string_view replacement) {
-  const auto is_high = [](std::uint32_t unit) { return unit >= 0xd800 && unit < 0xdc00; };
-  const auto is_low = [](std::uint32_t unit) { return unit >= 0xdc00 && unit < 0xe000; };
-  DecodedText decoded;
-  for (std::size_t i = 0; i < units.size(); ++i) {
-    const std::uint32_t unit = units[i];
-    if (is_high(unit) && i + 1 < units.size() && is_low(units[i + 1])) {
-      append_code_point(0x10000 + ((unit - 0xd800) << 10U) + (units[++i] - 0xdc00U), decoded.text);
-    } else if (is_high(unit) || is_low(unit)) {
-      append_replacement(replacement, decoded);
-    } else {
-      append_code_point(unit, decoded.text);
-    }
-  }
-  return decoded;
-}
-
-// Returns the whole units that follow a UTF-16 byte order mark, or nothing if there is no such mark.
-std::optional<std::u16string> marked_utf16_units(std::string_view bytes) {
+Result<std::string> decode_by_byte_order_mark(std::string_view bytes) {
   const bool is_little_endian = bytes.starts_with("\xff\xfe");
-  if (!is_little_endian && !bytes.starts_with("\xfe\xff")) return std::nullopt;
+  if (!is_little_endian && !bytes.starts_with("\xfe\xff"))
+    return std::string(bytes.substr(bytes.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0));
   std::u16string units;
-  units.reserve(bytes.size() / 2);
   for (std::size_t i = 2; i + 1 < bytes.size(); i += 2) {
     const unsigned first = static_cast<unsigned char>(bytes[i]);
     const unsigned second = static_cast<unsigned char>(bytes[i + 1]);
     units += static_cast<char16_t>(is_little_endian ? (second << 8U) | first : (first << 8U) | second);
   }
-  return units;
+  if (auto text = utf16_to_utf8(units); text && bytes.size() % 2 == 0) return std::move(*text);
+  return fail(Errc::kInvalidArgument,
+              "the byte order mark says UTF-16, but the text is not valid UTF-16; save the file as UTF-8");
 }
 
-std::string_view without_utf8_mark(std::string_view bytes) {
-  return bytes.substr(bytes.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
-}
-
-}  // namespace
-
-std::string decode_by_byte_order_mark(std::string_view bytes) {
-  const auto units = marked_utf16_units(bytes);
-  if (!units) return std::string(without_utf8_mark(bytes));
-  // Appending "\n" with a tool that knows no UTF-16 leaves half a unit.
-  const bool has_stray_byte = bytes.size() % 2 == 1 && bytes.back() != '\n';
-  return utf16_to_utf8(*units) + (has_stray_byte ? "?" : "");
-}
-
-DecodedText decode_to_valid_utf8(std::string_view bytes) {
-  const auto units = marked_utf16_units(bytes);
-  if (!units) return repair_utf8(without_utf8_mark(bytes));
-  DecodedText decoded = decode_utf16(*units, kReplacementCharacter);
-  if (bytes.size() % 2 == 1) append_replacement(kReplacementCharacter, decoded);
-  return decoded;
-}
-
-DecodedText repair_utf8(std::string_view bytes) {
-  DecodedText decoded;
-  std::size_t copied = 0;
-  for (std::size_t offset = 0; offset < bytes.size();) {
-    const bool is_ascii = static_cast<std::uint8_t>(bytes[offset]) < 0x80;
-    const std::size_t size = is_ascii ? 1 : utf8_sequence_bytes(bytes.substr(offset));
-    offset += size;
-    if (size != 0) continue;
-    decoded.text += bytes.substr(copied, offset - copied);
-    append_replacement(kReplacementCharacter, decoded);
-    copied = ++offset;
-  }
-  decoded.text += bytes.substr(copied);
-  return decoded;
-}
-
-bool is_well_formed_utf8(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const std::size_t size =
-        static_cast<unsigned char>(bytes.front()) < 0x80 ? 1 : utf8_sequence_bytes(bytes);
-    if (size == 0) return false;
-    bytes.remove_prefix(size);
-  }
-  return true;
-}
-
-std::string latin1_to_utf8(std::string_view bytes) {
+std::optional<std::string> utf16_to_utf8(std::u16string_view units) {
   std::string text;
-  for (const char c : bytes) append_code_point(static_cast<unsigned char>(c), text);
+  for (const char16_t* at = units.begin(); at != units.end();) {
+    const utf::code_point code = utf::utf_traits<char16_t>::decode(at, units.end());
+    if (!utf::is_valid_codepoint(code)) return std::nullopt;
+    utf::utf_traits<char>::encode(code, std::back_inserter(text));
+  }
   return text;
 }
 
-std::string utf16_to_utf8(std::u16string_view units) { return decode_utf16(units, "?").text; }
+std::size_t utf8_sequence_bytes(std::string_view text) {
+  const char* at = text.begin();
+  const bool is_valid = utf::is_valid_codepoint(utf::utf_traits<char>::decode(at, text.end()));
+  return is_valid ? static_cast<std::size_t>(at - text.begin()) : 0;
+}
+
+bool is_well_formed_utf8(std::string_view bytes) { return valid_utf8_bytes(bytes) == bytes.size(); }
+
+std::string replace_invalid_utf8(std::string_view bytes, std::string_view replacement) {
+  std::string text;
+  for (std::size_t size = 0; (size = valid_utf8_bytes(bytes)) < bytes.size(); bytes.remove_prefix(size + 1))
+    text.append(bytes.substr(0, size)).append(replacement);
+  return text.append(bytes);
+}
 
 int count_line_breaks(std::string_view text) {
   int count = 0;

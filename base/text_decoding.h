@@ -1,32 +1,33 @@
-// Converts the text files that editors, shells and spreadsheets save to UTF-8.
+// Unicode conversions, by Boost.Locale. Text is UTF-8, or what its byte order mark says.
 //
 // Threads: pure functions.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
+
+#include "base/error.h"
 
 namespace penstock::base {
 
 inline constexpr std::string_view kByteOrderMark = "\uFEFF";
+// This follows the name of a value in the error for bytes that are not UTF-8.
+inline constexpr std::string_view kNotUtf8 =
+    R"(is not valid UTF-8; save the file as UTF-8, or write each character outside ASCII as \uXXXX)";
 
-struct DecodedText {
-  std::string text;
-  int first_invalid_line = 0;  // This is the first line in which something was replaced, or 0.
-};
+// Removes a byte order mark, and converts the text if the mark says that it is UTF-16. Other bytes stay as
+// they are, because a comment may hold anything. The caller checks its values with is_well_formed_utf8().
+// ERRORS: kInvalidArgument for invalid UTF-16.
+Result<std::string> decode_by_byte_order_mark(std::string_view bytes);
+// Returns nothing if a surrogate is unpaired.
+std::optional<std::string> utf16_to_utf8(std::u16string_view units);
 
-// Removes a byte order mark, and converts the text if the mark says that it is UTF-16. Text without a mark is
-// returned as it is.
-std::string decode_by_byte_order_mark(std::string_view bytes);
-// Decodes like decode_by_byte_order_mark(), but replaces everything that is not valid Unicode with U+FFFD.
-DecodedText decode_to_valid_utf8(std::string_view bytes);
-// Replaces each byte that is not part of a UTF-8 character with U+FFFD.
-DecodedText repair_utf8(std::string_view bytes);
-
+// Returns the size of the character that `text` begins with, or 0 if it is invalid or `text` is empty.
+std::size_t utf8_sequence_bytes(std::string_view text);
 bool is_well_formed_utf8(std::string_view bytes);
-std::string latin1_to_utf8(std::string_view bytes);
-// An unpaired surrogate becomes '?', as it does when Java encodes a string.
-std::string utf16_to_utf8(std::u16string_view units);
+// Replaces each byte that is not part of a character.
+std::string replace_invalid_utf8(std::string_view bytes, std::string_view replacement = "\uFFFD");
 
 // LF, CRLF and CR each count as one line break.
 int count_line_breaks(std::string_view text);

@@ -23,8 +23,8 @@ pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(RDKAFKA REQUIRED IMPORTED_TARGET rdkafka)
 find_library(SNAPPY_LIBRARY snappy REQUIRED)
 # As shared libraries these are twelve, and loading them is a sixth of the time that a command takes to start.
-pkg_check_modules(SYMBOLIZE REQUIRED absl_symbolize)
-list(TRANSFORM SYMBOLIZE_LIBRARIES REPLACE "^(absl_.+)$" "-l:lib\\1.a")
+pkg_check_modules(ABSEIL REQUIRED absl_strings absl_symbolize absl_time)
+list(TRANSFORM ABSEIL_LIBRARIES REPLACE "^(absl_.+)$" "-l:lib\\1.a")
 # Only cli/decode uses these. They are linked statically, so that no command has to load them, and unused code is dropped.
 find_library(AVRO_ARCHIVE libavro.a REQUIRED)
 find_library(JANSSON_ARCHIVE libjansson.a REQUIRED)

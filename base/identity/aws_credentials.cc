@@ -6,8 +6,8 @@
 #include <fmt/core.h>
 
 #include "base/aio/sleep.h"
+#include "base/date_time.h"
 #include "base/identity/service_call.h"
-#include "base/rest/timestamps.h"
 #include "base/rest/xml.h"
 #include "base/text.h"
 
@@ -28,7 +28,7 @@ base::Result<Credentials> read_key_files(base::Disk& disk, const std::string& di
 }
 
 base::Result<Credentials> temporary_credentials(AccessKey key, const std::string& expiration) {
-  const auto expires_ms = rest::parse_iso_time(expiration);
+  const auto expires_ms = base::parse_date_time_ms(expiration);
   if (!expires_ms || !is_well_formed(key) || key.session_token.text.empty())
     return base::fail(base::Errc::kCorrupt, "the response does not contain valid credentials");
   return Credentials{.key = std::move(key), .expires_ms = expires_ms};

@@ -71,7 +71,9 @@ base::Result<std::vector<IniSection>> read_aws_ini(base::Disk& disk, const std::
   IniParser parser;
   if (!disk.exists(path)) return parser.finish();
   TRY_ASSIGN(const base::Bytes content, base::read_file(disk, path, kIniBytesMax));
-  std::string text = base::replace_all(base::decode_by_byte_order_mark(base::as_text(content)), "\r\n", "\n");
+  const auto decoded = base::decode_by_byte_order_mark(base::as_text(content));
+  if (!decoded) return base::fail(decoded.error().context(path));
+  std::string text = base::replace_all(*decoded, "\r\n", "\n");
   std::ranges::replace(text, '\r', '\n');
   int number = 0;
   for (const std::string_view line : base::split(text, '\n')) {

@@ -28,7 +28,7 @@ std::unexpected<base::Error> network_failure(const base::Error& error) {
 base::Result<std::string> read_credential_file(base::Disk& disk, const std::string& path) {
   const auto content = base::read_file(disk, path, kCredentialBytesMax);
   if (!content) return base::fail(base::Errc::kPermissionDenied, content.error().what());
-  const std::string decoded = base::decode_by_byte_order_mark(base::as_text(*content));
+  const std::string decoded = base::decode_by_byte_order_mark(base::as_text(*content)).value_or("");
   const std::string_view text = base::trim(decoded);
   if (text.empty() || std::ranges::any_of(text, [](char c) { return c < ' ' || c > '~'; }))
     return base::fail(base::Errc::kPermissionDenied, path + " must contain one line of printable ASCII");

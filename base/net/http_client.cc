@@ -1,12 +1,12 @@
 #include "base/net/http_client.h"
 
-#include <charconv>
 #include <filesystem>
 
 #include <fmt/core.h>
 #include <re2/re2.h>
 
 #include "base/net/http_message.h"
+#include "base/net/url.h"
 
 namespace penstock::net {
 
@@ -63,19 +63,12 @@ aio::Task<base::Result<HttpClientResponse>> http_exchange(aio::Reactor& reactor,
 }
 
 base::Result<HttpUrl> parse_http_url(const std::string& text) {
-  static const RE2 kUrl(R"((?i)http(s?)://(([\w.-]+|\[[[:xdigit:]:]+\])(?::(\d+))?)(/[!-~]*)?)");
-  HttpUrl url;
-  std::string secure;
-  std::string port;
-  if (RE2::FullMatch(text, kUrl, &secure, &url.authority, &url.host, &port, &url.target)) {
-    url.is_tls = !secure.empty();
-    if (port.empty()) port = url.is_tls ? "443" : "80";
-    std::from_chars(port.data(), port.data() + port.size(), url.port);
-  }
-  if (url.port == 0) return fail(Errc::kInvalidArgument, "expected https://host[:port]/path");
-  if (url.host.starts_with('[')) url.host = url.host.substr(1, url.host.size() - 2);
-  if (url.target.empty()) url.target = "/";
-  return url;
+  static const RE2 kTarget("(/[!-~]*)?");
+  const std::optional<Url> url = parse_url(text);
+  if (!url || url->is_socks() || !url->user_info.empty() || !RE2::FullMatch(url->target, kTarget))
+    return fail(Errc::kInvalidArgument, "expected https://host[:port]/path");
+  return HttpUrl{url->scheme == "https", url->host, url->port, url->written_authority,
+                 url->target.empty() ? "/" : url->target};
 }
 
 aio::Task<base::Result<std::string>> http_get(aio::Reactor& reactor, aio::Transport& transport, HttpUrl url,

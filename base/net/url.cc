@@ -2,11 +2,10 @@
 
 #include <arpa/inet.h>
 
-#include <algorithm>
 #include <cctype>
-#include <charconv>
 
 #include <fmt/core.h>
+#include <re2/re2.h>
 
 #include "base/percent_decode.h"
 #include "base/text.h"
@@ -18,28 +17,6 @@ bool is_alphanumeric_or(char c, std::string_view others) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || others.contains(c);
 }
 
-template <typename Number>
-bool parse_whole_number(std::string_view text, Number& number, int base) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  return error == std::errc() && end == text.data() + text.size();
-}
-
-bool parse_host_and_port(std::string_view text, Url& url) {
-  const bool has_brackets = text.starts_with('[');
-  const std::size_t end = has_brackets ? text.find(']') : std::min(text.find(':'), text.size());
-  if (end == std::string_view::npos) return false;
-  url.host = base::to_lower(
-      base::percent_decode(has_brackets ? text.substr(1, end - 1) : text.substr(0, end)).value_or(""));
-  const std::string_view punctuation = has_brackets ? "-._:%" : "-._";
-  if (url.host.empty() || url.host.size() > 255 ||
-      !std::ranges::all_of(url.host, [&](char c) { return is_alphanumeric_or(c, punctuation); }))
-    return false;
-  if (has_brackets && (!url.is_ipv6() || ip_address_bytes(url.host).empty())) return false;
-  const std::string_view port = text.substr(has_brackets ? end + 1 : end);
-  if (port.empty() || port == ":") return true;
-  return port.starts_with(':') && parse_whole_number(port.substr(1), url.port, 10) && url.port != 0;
-}
-
 }  // namespace
 
 std::string Url::authority() const {
@@ -48,18 +25,26 @@ std::string Url::authority() const {
 }
 
 std::optional<Url> parse_url(std::string_view text) {
-  const std::size_t separator = text.find("://");
-  if (separator == std::string_view::npos) return std::nullopt;
+  // The groups are the scheme, the user, the authority with its IPv6 address or name and its port, and the
+  // target.
+  static const RE2 kUrl(
+      R"((?is)(https?|socks5h?)://(?:([^/?#]*)@)?((?:\[([\w.:%-]{1,255})\]|([\w.-]{1,255}))(?::(\d*))?)([/?#].*)?)",
+      RE2::Latin1);
   Url url;
-  url.scheme = base::to_lower(text.substr(0, separator));
-  if (url.scheme == "http") url.port = 80;
-  if (url.scheme == "https") url.port = 443;
-  if (url.scheme == "socks5" || url.scheme == "socks5h") url.port = 1080;
-  if (url.port == 0) return std::nullopt;
-  text.remove_prefix(separator + 3);
-  text = text.substr(0, text.find_first_of("?#"));
-  std::string_view authority = text.substr(0, text.find('/'));
-  const std::string_view path = text.substr(authority.size());
+  std::string user;
+  std::string address;
+  std::string port;
+  if (!RE2::FullMatch({text.data(), text.size()}, kUrl, &url.scheme, &user, &url.written_authority, &address,
+                      &url.host, &port, &url.target))
+    return std::nullopt;
+  url.scheme = base::to_lower(url.scheme);
+  url.host = base::to_lower(address.empty() ? url.host : base::percent_decode(address).value_or(""));
+  if (!address.empty() &&
+      (!url.is_ipv6() || ip_address_bytes(url.host).empty() || !RE2::FullMatch(url.host, R"([\w.:%-]+)")))
+    return std::nullopt;
+  if (port.empty()) port = url.is_socks() ? "1080" : url.scheme == "https" ? "443" : "80";
+  if (!RE2::FullMatch(port, R"((\d+))", &url.port) || url.port == 0) return std::nullopt;
+  const std::string path = url.target.substr(0, url.target.find_first_of("?#"));
   if (!base::percent_decode(path)) return std::nullopt;
   for (const char c : path) {
     url.path += is_alphanumeric_or(c, "-._~!$&'()*+,;=:@/%")
@@ -67,13 +52,9 @@ std::optional<Url> parse_url(std::string_view text) {
                     : fmt::format("%{:02X}", static_cast<std::uint8_t>(c));
   }
   while (url.path.ends_with('/')) url.path.pop_back();
-  if (const std::size_t at = authority.rfind('@'); at != std::string_view::npos) {
-    const auto user_info = base::percent_decode(authority.substr(0, at));
-    if (!user_info) return std::nullopt;
-    url.user_info = user_info->contains(':') ? *user_info : *user_info + ":";
-    authority.remove_prefix(at + 1);
-  }
-  if (!parse_host_and_port(authority, url)) return std::nullopt;
+  const auto user_info = base::percent_decode(user);
+  if (!user_info) return std::nullopt;
+  if (!user.empty()) url.user_info = user_info->contains(':') ? *user_info : *user_info + ":";
   return url;
 }
 

@@ -17,6 +17,9 @@ struct Url {
   std::string host;       // In lower case. An IPv6 address has no brackets.
   std::uint16_t port = 0;
   std::string path;  // Percent-encoded, without a trailing slash.
+  // These are the host and port, and everything after them, as they were written.
+  std::string written_authority{};
+  std::string target{};
 
   bool is_ipv6() const { return host.find(':') != std::string::npos; }
   bool is_socks() const { return scheme.starts_with("socks"); }
@@ -24,7 +27,7 @@ struct Url {
   std::string authority() const;
 };
 
-// Applies the scheme's default port, and drops a query or a fragment.
+// Applies the scheme's default port.
 std::optional<Url> parse_url(std::string_view text);
 
 // Returns the 4 or 16 bytes of an IP address, or an empty string for a host name.

@@ -3,29 +3,13 @@
 #include <array>
 #include <ctime>
 
-#include <re2/re2.h>
-
 namespace penstock::rest {
 
-namespace {
-
-std::optional<std::int64_t> parse_utc_time(const std::string& text, const char* format, const RE2& rest) {
-  std::tm time{};
-  const char* end = ::strptime(text.c_str(), format, &time);
-  if (end == nullptr || !RE2::FullMatch(end, rest)) return std::nullopt;
-  return std::int64_t{::timegm(&time)} * 1000;
-}
-
-}  // namespace
-
-std::optional<std::int64_t> parse_iso_time(const std::string& text) {
-  static const RE2 kRest(R"((\.\d+)?(Z|\+00:00))");
-  return parse_utc_time(text, "%Y-%m-%dT%H:%M:%S", kRest);
-}
-
 std::optional<std::int64_t> parse_http_time(const std::string& text) {
-  static const RE2 kRest(" GMT");
-  return parse_utc_time(text, "%a, %d %b %Y %H:%M:%S", kRest);
+  std::tm time{};
+  const char* end = ::strptime(text.c_str(), "%a, %d %b %Y %H:%M:%S GMT", &time);
+  if (end == nullptr || *end != 0) return std::nullopt;
+  return std::int64_t{::timegm(&time)} * 1000;
 }
 
 std::string format_http_time(std::int64_t wall_ms) {

@@ -14,6 +14,7 @@
 #include <fmt/format.h>
 
 #include "base/properties.h"
+#include "base/text_decoding.h"
 #include "cli/client/detour.h"
 #include "cli/client/kafka_tool.h"
 #include "cli/client/rdkafka_handle.h"
@@ -71,6 +72,12 @@ Result<std::string> read_file_up_to(const std::string& path, std::size_t bytes_m
   }
   if (std::ferror(file.get()) != 0) return fail(Error::from_errno(errno, fmt::format("read {}", path)));
   return text;
+}
+
+Result<std::string> read_text_file(const std::string& path, std::size_t bytes_max) {
+  TRY_ASSIGN(const std::string bytes, read_file_up_to(path, bytes_max));
+  auto text = base::decode_by_byte_order_mark(bytes);
+  return text ? text : fail(text.error().context(path));
 }
 
 std::optional<std::string> given_bootstrap(const Options& options, const Properties& properties) {

@@ -50,6 +50,8 @@ base::Result<base::Properties> validated_properties(ClientType client, const Opt
 base::Result<std::string> read_file(const std::string& path);
 // The same with a lower limit.
 base::Result<std::string> read_file_up_to(const std::string& path, std::size_t bytes_max);
+// Also decodes the file by its byte order mark.
+base::Result<std::string> read_text_file(const std::string& path, std::size_t bytes_max);
 
 // The size limit of the CSV and JSON files that list partitions.
 inline constexpr std::size_t kPartitionFileBytesMax = 32 << 20;

@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 
 #include "base/json_depth.h"
-#include "base/text_decoding.h"
 #include "cli/client/client_config.h"
 #include "cli/client/kafka_tool.h"
 
@@ -96,8 +95,7 @@ std::unexpected<base::Error> refuse_line(std::size_t line, std::string_view caus
 }
 
 Result<std::string> read_json_document(const std::string& path) {
-  TRY_ASSIGN(std::string text, read_file_up_to(path, kPartitionFileBytesMax));
-  text = base::decode_by_byte_order_mark(text);
+  TRY_ASSIGN(std::string text, read_text_file(path, kPartitionFileBytesMax));
   const JsonOutline outline = outline_json(text, "");
   const bool has_more = text.find_first_not_of(" \t\r\n", outline.size) != std::string::npos;
   if (!has_more || outline.is_too_deep || !is_kafka_tool_mode()) return text;

@@ -8,6 +8,7 @@
 
 #include "base/base64.h"
 #include "base/json_depth.h"
+#include "base/text.h"
 #include "cli/console/calls.h"
 
 namespace penstock::console {
@@ -27,10 +28,8 @@ base::Result<Bearer> read_bearer(const std::string& token) {
   if (token.empty() || token.size() > kBearerBytesMax || !std::ranges::all_of(token, is_of_token))
     return base::fail(base::Errc::kInvalidArgument,
                       "The token is empty, is too long or contains invalid characters.");
-  std::string payload = token.substr(token.find('.') + 1);  // Decoding ends at the next dot.
-  std::ranges::replace(payload, '-', '+');
-  std::ranges::replace(payload, '_', '/');
-  payload = base::decode_base64(payload);
+  const auto parts = base::split(token, '.');
+  const std::string payload = base::decode_base64url(parts.size() > 1 ? parts[1] : "").value_or("");
   Json claims;
   if (!base::is_json_deeper_than(payload, kClaimsDepthMax)) claims = Json::parse(payload, nullptr, false);
   if (!claims.is_object()) claims = Json::object();

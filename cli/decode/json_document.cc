@@ -69,8 +69,8 @@ class JsonTreeBuilder {
   bool parse_error(std::size_t position, const std::string&, const std::exception& error) {
     std::string_view what = error.what();
     what.remove_prefix(what.contains(" - ") ? what.find(" - ") + 3 : what.find(' ') + 1);
-    return stop(
-        fmt::format("invalid JSON at byte {}: {}", position, base::repair_utf8(what.substr(0, 200)).text));
+    return stop(fmt::format("invalid JSON at byte {}: {}", position,
+                            base::replace_invalid_utf8(what.substr(0, 200))));
   }
 
   base::Result<JsonValue> build(std::string_view text) {

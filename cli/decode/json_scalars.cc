@@ -58,12 +58,11 @@ bool is_non_finite(const JsonValue& value) {
 }
 
 Matched<std::string> bytes_of(const JsonValue& value) {
-  std::string text = value.text;
-  std::ranges::replace(text, '-', '+');
-  std::ranges::replace(text, '_', '/');
-  std::string bytes = base::decode_base64(text);
-  const std::string padded = base::encode_base64(bytes);
-  if (value.is_string() && (text == padded || text == base::trim_end(padded, "="))) return bytes;
+  const bool is_url_safe = value.text.find_first_of("-_") != std::string::npos;
+  auto bytes = is_url_safe ? base::decode_base64url(value.text) : base::decode_base64(value.text);
+  // Abseil skips blanks and takes a dot for padding, so it would accept a sentence.
+  if (value.is_string() && bytes && value.text.find_first_of(" .") == std::string::npos)
+    return std::move(*bytes);
   return expected_at(value, "bytes in base64");
 }
 

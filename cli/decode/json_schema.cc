@@ -15,7 +15,7 @@ class JsonSchema final : public Schema {
  public:
   explicit JsonSchema(const SchemaSource& source) : Schema(source) {
     if (const auto root = parse_json_leniently(source.texts.back().text))
-      title_ = base::repair_utf8(root->string_at("title").substr(0, kSchemaNameBytesMax)).text;
+      title_ = base::replace_invalid_utf8(root->string_at("title").substr(0, kSchemaNameBytesMax));
   }
 
   base::Result<std::string_view> decode(const Payload& encoded, JsonWriter& out) const override {

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/base64.h"
-#include "base/json_string.h"
+#include "base/text_decoding.h"
 
 namespace penstock::decode {
 namespace {

@@ -149,7 +149,7 @@ base::Result<> parse_proto_edition(const std::string& name, pb::io::Tokenizer& t
 
 base::Result<> parse_proto(const std::string& name, const std::string& text, pb::FileDescriptorProto& file) {
   if (is_proto_descriptor(text)) {
-    if (!file.ParseFromString(base::decode_base64(text)))
+    if (const auto bytes = base::decode_base64(text); !bytes || !file.ParseFromString(*bytes))
       return invalid_proto(name, "it is neither a .proto file nor a descriptor in base64");
     if (file.syntax() == "editions") return invalid_proto(name, kEditionsLimit);
     return {};

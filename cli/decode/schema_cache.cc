@@ -45,7 +45,7 @@ base::Result<SharedSchema> SchemaCache::add(const SchemaId& id, const base::Resu
   if (!schema) {
     // The reason may quote any amount of the registry's response.
     schema = base::fail(schema.error().code(),
-                        base::repair_utf8(schema.error().what().substr(0, kReasonBytesMax)).text);
+                        base::replace_invalid_utf8(schema.error().what().substr(0, kReasonBytesMax)));
   }
   const std::scoped_lock lock(mutex_);
   if (const auto found = by_id_.find(id); found != by_id_.end()) {

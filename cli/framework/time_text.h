@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "base/date_time.h"
 #include "base/error.h"
-#include "operator/resources/values/date_time.h"
 
 namespace penstock::cli {
 
@@ -17,7 +17,7 @@ inline constexpr std::int64_t kMinuteMs = 60 * kSecondMs;
 inline constexpr std::int64_t kHourMs = 60 * kMinuteMs;
 inline constexpr std::int64_t kDayMs = 24 * kHourMs;
 
-using resources::parse_date_time_ms;
+using base::parse_date_time_ms;
 
 // "PT1H30M", "P7D", "PT0.5S", in milliseconds. ERRORS: kInvalidArgument, also when it does not fit.
 base::Result<std::int64_t> parse_duration_ms(std::string_view text);

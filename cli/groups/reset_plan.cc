@@ -117,7 +117,7 @@ std::string quoted_if_needed(const std::string& name) {
 }  // namespace
 
 Result<ResetPlan> parse_reset_plan(std::string_view bytes, const std::optional<std::string>& group) {
-  const std::string decoded = base::decode_by_byte_order_mark(bytes);
+  TRY_ASSIGN(const std::string decoded, base::decode_by_byte_order_mark(bytes));
   ResetPlan plan;
   std::string_view text = decoded;
   for (std::ptrdiff_t line = 1; !text.empty();) {

@@ -6,7 +6,6 @@
 #include <re2/re2.h>
 #include <nlohmann/json.hpp>
 
-#include "base/base64.h"
 #include "cli/client/kubeconfig.h"
 #include "cli/framework/refuse.h"
 #include "operator/resources/desired/user_secret.h"
@@ -107,8 +106,7 @@ Result<ClusterLogin> cluster_login_of(const Json& cluster, const Json& kafka_use
   TRY_ASSIGN(const Json listener, login_listener(cluster, user, route));
   // The stored properties may be for another listener, so they are built again for this one.
   const Json rebuilt = resources::build_user_secret(user, listener, credentials);
-  TRY_ASSIGN(auto properties,
-             base::parse_properties(base::decode_base64(kube::text_at(rebuilt, "/data/client.properties"))));
+  TRY_ASSIGN(auto properties, base::parse_properties(kube::secret_entry(rebuilt, "client.properties")));
   std::erase_if(properties, [](const auto& one) {
     return one.first != "security.protocol" && !one.first.starts_with("sasl.") &&
            !one.first.starts_with("ssl.");

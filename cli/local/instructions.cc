@@ -9,7 +9,6 @@
 
 #include <fmt/format.h>
 
-#include "base/base64.h"
 #include "base/text.h"
 #include "cli/home/own_files.h"
 #include "operator/doctor/rules/words.h"
@@ -25,7 +24,7 @@ using diagnosis::shell_word;
 namespace {
 
 std::string admin_entry(const LocalSnapshot& snapshot, const std::string& key) {
-  return base::decode_base64(kube::member_text(kube::value_at(snapshot.admin_secret, "/data"), key));
+  return kube::secret_entry(snapshot.admin_secret, key);
 }
 
 // The Secret names the bootstrap Service, which resolves only inside Kubernetes.

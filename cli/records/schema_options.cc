@@ -10,7 +10,6 @@
 
 #include "base/json_depth.h"
 #include "base/text.h"
-#include "base/text_decoding.h"
 #include "cli/client/client_config.h"
 #include "cli/decode/json_schema.h"
 #include "cli/framework/refuse.h"
@@ -39,11 +38,6 @@ SchemaFileArgument split_schema_argument(const std::string& text) {
   return argument;
 }
 
-base::Result<std::string> read_schema_text(const std::string& path) {
-  TRY_ASSIGN(const std::string bytes, read_file_up_to(path, decode::kSchemaBytesMax));
-  return base::decode_to_valid_utf8(bytes).text;
-}
-
 // Both Avro schemas and JSON schemas are often named *.json, so their content decides.
 base::Result<decode::SchemaType> schema_type_of(const std::string& path, const std::string& text) {
   if (base::trim(text).empty()) return refuse(path + " is empty");
@@ -57,7 +51,7 @@ base::Result<decode::SchemaType> schema_type_of(const std::string& path, const s
 
 base::Result<> add_schema_file(const SchemaFileArgument& argument, std::vector<std::string> import_paths,
                                decode::SchemaSource& source) {
-  TRY_ASSIGN(std::string text, read_schema_text(argument.path));
+  TRY_ASSIGN(std::string text, read_text_file(argument.path, decode::kSchemaBytesMax));
   TRY_ASSIGN(const decode::SchemaType type, schema_type_of(argument.path, text));
   if (!source.texts.empty() && (type != decode::SchemaType::kAvro || source.type != type))
     return refuse("only an Avro schema may consist of several files; for Protobuf imports, use --proto-path");
@@ -67,7 +61,8 @@ base::Result<> add_schema_file(const SchemaFileArgument& argument, std::vector<s
   import_paths.push_back(std::filesystem::path(argument.path).parent_path());
   source.find_import = [import_paths](const std::string& name) -> std::optional<std::string> {
     for (const std::string& directory : import_paths) {
-      if (auto found = read_schema_text(std::filesystem::path(directory) / name)) return std::move(*found);
+      if (auto found = read_text_file(std::filesystem::path(directory) / name, decode::kSchemaBytesMax))
+        return std::move(*found);
     }
     return std::nullopt;
   };

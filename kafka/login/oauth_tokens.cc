@@ -22,10 +22,7 @@ std::optional<std::int64_t> jwt_expiration_ms(const std::string& token) {
   constexpr double kSecondsMax = 1e12;
   const std::vector<std::string_view> parts = base::split(token, '.');
   if (parts.size() != 3) return std::nullopt;
-  std::string payload(parts[1]);
-  std::ranges::replace(payload, '-', '+');
-  std::ranges::replace(payload, '_', '/');
-  const std::string text = base::decode_base64(payload);
+  const std::string text = base::decode_base64url(parts[1]).value_or("");
   if (base::is_json_deeper_than(text)) return std::nullopt;
   const nlohmann::json claims = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
   const auto claim = claims.find("exp");

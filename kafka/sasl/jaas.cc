@@ -10,6 +10,7 @@
 
 #include "base/disk.h"
 #include "base/text.h"
+#include "base/text_decoding.h"
 
 namespace penstock::kafka {
 
@@ -19,10 +20,6 @@ using base::fail;
 namespace {
 
 constexpr std::string_view kJaasFileProperty = "java.security.auth.login.config";
-
-// Earlier releases read sasl.jaas.config as kLenient: without comments, with any character in an unquoted
-// value, and with line breaks in a quoted one.
-enum class JaasSyntax { kJava, kLenient };
 
 struct JaasToken {
   enum class Kind { kEnd, kText, kSymbol };
@@ -36,7 +33,7 @@ struct JaasToken {
 
 class JaasTokenizer {
  public:
-  JaasTokenizer(std::string_view text, JaasSyntax syntax) : rest_(text), syntax_(syntax) {}
+  explicit JaasTokenizer(std::string_view text) : rest_(text) {}
 
   JaasToken next() {
     skip_space_and_comments();
@@ -59,8 +56,7 @@ class JaasTokenizer {
 
   bool is_at_line_end() const { return rest_.empty() || rest_[0] == '\n' || rest_[0] == '\r'; }
 
-  bool is_in_word(char c, bool is_first) const {
-    if (syntax_ == JaasSyntax::kLenient) return !std::string_view(" \t\r\n=;\"'").contains(c);
+  static bool is_in_word(char c, bool is_first) {
     const auto code = static_cast<unsigned char>(c);
     if (code >= 0x80 || std::isalpha(code) != 0 || c == '_' || c == '$' || c == '*') return true;
     return !is_first && (std::isdigit(code) != 0 || c == '.' || c == '-');
@@ -70,7 +66,7 @@ class JaasTokenizer {
     while (!rest_.empty()) {
       if (static_cast<unsigned char>(rest_[0]) <= ' ') {
         take();
-      } else if (syntax_ == JaasSyntax::kLenient || rest_[0] != '/') {
+      } else if (rest_[0] != '/') {
         return;
       } else if (rest_.starts_with("/*")) {
         rest_.remove_prefix(2);
@@ -90,7 +86,7 @@ class JaasTokenizer {
     JaasToken token{.kind = JaasToken::Kind::kText, .line = line_};
     const char quote = take();
     while (!rest_.starts_with(quote)) {
-      token.is_unclosed = syntax_ == JaasSyntax::kJava ? is_at_line_end() : rest_.empty();
+      token.is_unclosed = is_at_line_end();
       if (token.is_unclosed) return token;
       const char c = take();
       token.text += c == '\\' && !rest_.empty() ? escaped() : std::string(1, c);
@@ -114,7 +110,6 @@ class JaasTokenizer {
   }
 
   std::string_view rest_;
-  const JaasSyntax syntax_;
   int line_ = 1;
   int last_line_ = 1;
 };
@@ -149,11 +144,8 @@ base::Result<std::string> expand_system_properties(std::string_view text, const 
 class JaasParser {
  public:
   // Values are expanded only if `system_properties` is not null.
-  JaasParser(std::string_view text, JaasSyntax syntax, const base::Properties* system_properties = nullptr)
-      : tokenizer_(text, syntax),
-        syntax_(syntax),
-        system_properties_(system_properties),
-        token_(tokenizer_.next()) {}
+  explicit JaasParser(std::string_view text, const base::Properties* system_properties = nullptr)
+      : tokenizer_(text), system_properties_(system_properties), token_(tokenizer_.next()) {}
 
   base::Result<base::Properties> single_module() {
     TRY_ASSIGN(JaasModule only, login_module());
@@ -190,7 +182,7 @@ class JaasParser {
     const std::string flag = base::to_lower(token_.text);
     const bool is_flag =
         flag == "required" || flag == "requisite" || flag == "sufficient" || flag == "optional";
-    if (token_.kind != JaasToken::Kind::kText || (!is_flag && syntax_ == JaasSyntax::kJava))
+    if (token_.kind != JaasToken::Kind::kText || !is_flag)
       return expected("required, requisite, sufficient or optional after the login module");
     advance();
     while (!take(';')) {
@@ -199,6 +191,9 @@ class JaasParser {
       const int line = token_.line;
       TRY_ASSIGN(std::string value,
                  take_text("an option value (quote values that do not start with a letter)"));
+      if (!base::is_well_formed_utf8(value))
+        return fail(Errc::kInvalidArgument,
+                    fmt::format("line {}: the value is not valid UTF-8; save the file as UTF-8", line));
       if (system_properties_ != nullptr) {
         auto expanded = expand_system_properties(value, *system_properties_, expansion_bytes_left_);
         if (!expanded) return fail(expanded.error().context(fmt::format("line {}", line)));
@@ -233,7 +228,6 @@ class JaasParser {
   }
 
   JaasTokenizer tokenizer_;
-  const JaasSyntax syntax_;
   const base::Properties* const system_properties_;
   JaasToken token_;
   int unclosed_line_ = 0;
@@ -279,19 +273,15 @@ std::string jaas_file_path(std::string_view location) {
 base::Result<base::Properties> parse_jaas(std::string_view text) {
   constexpr std::string_view kConfig = "config sasl.jaas.config";
   if (const auto fits = check_jaas_size(text); !fits) return fail(fits.error().context(kConfig));
-  auto strict = JaasParser(text, JaasSyntax::kJava).single_module();
-  if (strict) return strict;
-  auto lenient = JaasParser(text, JaasSyntax::kLenient).single_module();
-  if (lenient) return lenient;
-  return fail(strict.error().context(kConfig));
+  auto options = JaasParser(text).single_module();
+  if (!options) return fail(options.error().context(kConfig));
+  return options;
 }
 
 base::Result<JaasSections> parse_jaas_file(std::string_view text, const base::Properties& system_properties) {
   TRY(check_jaas_size(text));
-  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
-    return fail(Errc::kInvalidArgument, "line 1: the file is encoded as UTF-16; save it as UTF-8");
-  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
-  return JaasParser(text, JaasSyntax::kJava, &system_properties).sections();
+  TRY_ASSIGN(const std::string decoded, base::decode_by_byte_order_mark(text));
+  return JaasParser(decoded, &system_properties).sections();
 }
 
 base::Properties java_system_properties(std::string_view jvm_options) {

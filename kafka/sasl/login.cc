@@ -75,11 +75,11 @@ base::Result<std::optional<std::string>> SaslClient::next(std::string_view heard
       fields[2].starts_with("i=")) {
     std::from_chars(fields[2].data() + 2, fields[2].data() + fields[2].size(), iterations);
   }
-  if (iterations < kScramIterationsMin || iterations > kScramIterationsMax)
+  const auto salt = iterations == 0 ? std::nullopt : base::decode_base64(fields[1].substr(2));
+  if (!salt || iterations < kScramIterationsMin || iterations > kScramIterationsMax)
     return fail(Errc::kPermissionDenied, "SCRAM authentication failed: invalid server-first message");
-  const std::string salt = base::decode_base64(fields[1].substr(2));
   const base::Bytes salted =
-      salt_password(*mechanism, login_.password.text, base::as_bytes(salt), iterations);
+      salt_password(*mechanism, login_.password.text, base::as_bytes(*salt), iterations);
   const std::string last = fmt::format("c={},{}", base::encode_base64(kNoBinding), fields[0]);
   const std::string said = fmt::format("{},{},{}", first().substr(kNoBinding.size()), heard, last);
   const base::Bytes server_key = make_credential(*mechanism, salted, {}, iterations).server_key;

@@ -50,15 +50,8 @@ base::Result<> check_store_type(const base::Key<std::string>& type) {
 }
 
 // Kafka trims passwords, which matters when a config provider reads one from a file with a final newline.
-// Earlier releases did not trim them, so `parse` is tried both ways.
-template <typename Parse>
-auto with_passwords(const base::Secret& first, const base::Secret& second, Parse parse) {
-  const std::string first_trimmed(base::trim_config_value(first.text));
-  const std::string second_trimmed(base::trim_config_value(second.text));
-  auto parsed = parse(first_trimmed, second_trimmed);
-  if (parsed || (first_trimmed == first.text && second_trimmed == second.text)) return parsed;
-  auto untrimmed = parse(first.text, second.text);
-  return untrimmed ? std::move(untrimmed) : std::move(parsed);
+std::string trimmed(const base::Secret& password) {
+  return std::string(base::trim_config_value(password.text));
 }
 
 // `source` is the config, followed by the file if there is one.
@@ -67,8 +60,7 @@ base::Result<KeyMaterial> read_pem(const std::string& source, std::string_view t
   // PKCS12 files and DER certificates both begin with a SEQUENCE that has a long length.
   if (is_jks(base::as_bytes(text)) || text.starts_with("0\x82") || text.starts_with("0\x83"))
     return fail(bad(source, "the file is binary, not PEM; for a JKS or PKCS12 store, set that store type"));
-  auto found = with_passwords(
-      password, {}, [text](const std::string& given, const std::string&) { return parse_pem(text, given); });
+  auto found = parse_pem(text, trimmed(password));
   if (!found) return fail(bad(source, found.error().what()));
   return found;
 }
@@ -103,11 +95,9 @@ base::Result<std::vector<KeyEntry>> read_keys(const SslConfig& config, const Tls
   if (has_value(config.keystore_type, "PEM")) {
     TRY_ASSIGN(keys, read_pem_keys(config, files));
   } else {
-    auto store = with_passwords(config.keystore_password(), config.key_password(),
-                                [&files](const std::string& of_store, const std::string& of_key) {
-                                  return parse_key_store(files.keystore,
-                                                         {of_store, of_key.empty() ? of_store : of_key});
-                                });
+    const std::string of_store = trimmed(config.keystore_password());
+    const std::string of_key = trimmed(config.key_password());
+    auto store = parse_key_store(files.keystore, {of_store, of_key.empty() ? of_store : of_key});
     if (!store) return fail(bad(key_source(config), store.error().what()));
     keys = std::move(store->keys);
   }
@@ -128,11 +118,9 @@ base::Result<std::vector<Certificate>> read_trusted(const SslConfig& config, con
                read_pem(source, text.empty() ? base::as_text(files.truststore) : text, {}));
     trusted = std::move(found.certificates);
   } else {
-    auto store = with_passwords(
-        config.truststore_password(), {}, [&files](const std::string& password, const std::string&) {
-          return parse_key_store(files.truststore,
-                                 {password.empty() ? std::nullopt : std::optional(password), {}});
-        });
+    const std::string password = trimmed(config.truststore_password());
+    auto store =
+        parse_key_store(files.truststore, {password.empty() ? std::nullopt : std::optional(password), {}});
     if (!store) return fail(bad(source, store.error().what()));
     trusted = std::move(store->trusted);
   }

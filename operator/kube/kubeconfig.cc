@@ -108,13 +108,10 @@ struct Section {
 
   // Returns FIELD-data, decoded, or else the content of the file that FIELD names.
   Result<std::string> data_or_file(const std::string& field) const {
-    TRY_ASSIGN(std::string encoded, text(field + "-data"));
-    std::erase_if(encoded, [](char c) { return c == '\n' || c == '\r' || c == ' '; });
-    if (encoded.empty()) return file_content(field);
-    std::string decoded = base::decode_base64(encoded);
-    if (base::encode_base64(decoded).size() != encoded.size())
-      return error(field + "-data", "is not valid base64");
-    return decoded;
+    TRY_ASSIGN(const std::string encoded, text(field + "-data"));
+    if (base::trim(encoded).empty()) return file_content(field);
+    if (auto decoded = base::decode_base64(encoded)) return std::move(*decoded);
+    return error(field + "-data", "is not valid base64");
   }
 
   // Returns the form of a data_or_file() field that is in use, for error messages.

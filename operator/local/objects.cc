@@ -132,6 +132,11 @@ base::Result<> Objects::admit(const Kind& kind, Json& object, const Json* old, b
       object["data"][key] = base::encode_base64(text);
     object.erase("stringData");
   }
+  const std::string encoded = kind.kind == "Secret" ? "/data" : "/binaryData";
+  for (const auto& [key, text] : kube::text_map(kube::object_at(object, encoded))) {
+    if (!base::decode_base64(text))
+      return invalid(kind, name, fmt::format("{}[{}]: illegal base64 data", encoded.substr(1), key));
+  }
   if (!kind.schema) return {};
   const std::vector<std::string> unknown = resources::prune_unknown(*kind.schema, object);
   if (is_strict && !unknown.empty())

@@ -38,7 +38,8 @@ std::map<std::string, std::string> data_of(const Json& object) {
         std::string_view(field) == "binaryData" || (is_secret && std::string_view(field) == "data");
     for (const auto& [name, value] : found->items())
       if (value.is_string() && is_plain_file_name(name))
-        entries[name] = is_encoded ? base::decode_base64(value.get<std::string>()) : value.get<std::string>();
+        entries[name] = is_encoded ? base::decode_base64(value.get<std::string>()).value_or("")
+                                   : value.get<std::string>();
   }
   return entries;
 }

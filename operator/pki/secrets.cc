@@ -1,17 +1,15 @@
 #include "operator/pki/secrets.h"
 
-#include "base/base64.h"
-
 namespace penstock::pki {
 
 Entries entries_of(const kube::Json& secret) {
   Entries entries = kube::text_map(kube::object_at(secret, "/data"));
-  for (auto& [name, value] : entries) value = base::decode_base64(value);
+  for (auto& [name, value] : entries) value = kube::secret_entry(secret, name);
   return entries;
 }
 
 std::string entry_of(const kube::Json& secret, const std::string& name) {
-  return base::decode_base64(kube::member_text(kube::value_at(secret, "/data"), name));
+  return kube::secret_entry(secret, name);
 }
 
 KeyPair pair_of(const kube::Json& secret) {

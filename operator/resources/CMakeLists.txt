@@ -13,14 +13,10 @@ foreach(crd_file ${crd_files})
 endforeach()
 configure_file(schema/crd_texts.cc.in "${CMAKE_BINARY_DIR}/generated/operator/resources/crd_texts.cc" @ONLY)
 
-# Abseil is linked statically, like in base/aio.
-pkg_check_modules(TIME_ZONES REQUIRED absl_time)
-list(TRANSFORM TIME_ZONES_LIBRARIES REPLACE "^(absl_.+)$" "-l:lib\\1.a")
-
 penstock_module(operator/resources DEPS base kafka kafka/client kafka/config kafka/mirror kafka/sasl
                      operator/kube/document operator/kube/object
                 FOLDERS backup cluster connect desired mirror schema topic user values
                 SOURCES "${CMAKE_BINARY_DIR}/generated/operator/resources/crd_texts.cc"
-                LIBS nlohmann_json::nlohmann_json PkgConfig::RE2 ${TIME_ZONES_LIBRARIES})
+                LIBS nlohmann_json::nlohmann_json PkgConfig::RE2)
 penstock_precompile(operator/resources <cmake/json_templates.h> <operator/resources/desired/desired.h>)
 penstock_unit_tests(operator/resources DEPS base operator/kube/object)

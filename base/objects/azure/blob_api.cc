@@ -65,8 +65,9 @@ std::string shared_key_signature(const http::Request& request, const http::Desti
   }
   text += fmt::format("/{}{}", account, rest::encode_path(to.path));
   for (const auto& [name, value] : to.query) text += fmt::format("\n{}:{}", name, value);
-  return base::encode_base64(
-      base::as_text(identity::hmac_sha256(base::as_bytes(base::decode_base64(key.text)), text)));
+  // The key was checked when it was read.
+  const std::string secret = base::decode_base64(key.text).value_or("");
+  return base::encode_base64(base::as_text(identity::hmac_sha256(base::as_bytes(secret), text)));
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ base::Result<identity::Credentials> parse_secret(const base::Properties& values,
   if (key.empty() == sas.empty())
     return invalid(fmt::format("expected exactly one of {} and {}", kSasName, kKeyName));
   if (!key.empty()) {
-    if (base::encode_base64(base::decode_base64(key)) != key)
+    if (base::decode_base64(key).transform(base::encode_base64) != key)
       return invalid(fmt::format("{} is not an account key in base64", kKeyName));
     return identity::Credentials{.key = {"", {key}}};
   }

@@ -5,7 +5,7 @@
 
 #include <re2/re2.h>
 
-#include "base/rest/timestamps.h"
+#include "base/date_time.h"
 #include "base/rest/xml.h"
 #include "base/text.h"
 
@@ -66,10 +66,11 @@ StoreResult<ListPage> parse_list_page(std::string_view body, std::string_view st
       continue;
     }
     std::int64_t size_bytes = 0;
-    const auto modified_ms = rest::parse_iso_time(entry["LastModified"].text);
+    const auto modified_ms = base::parse_date_time_ms(entry["LastModified"].text);
     if (!modified_ms || !RE2::FullMatch(entry["Size"].text, kSize, &size_bytes))
       return invalid_listing("an object has no valid Size or LastModified");
-    if (validate_key(key)) page.objects.push_back({std::move(key), size_bytes, *modified_ms});
+    // The other times of a store have whole seconds, and are compared with this one.
+    if (validate_key(key)) page.objects.push_back({std::move(key), size_bytes, *modified_ms / 1000 * 1000});
   }
   std::ranges::sort(page.objects, {}, &ObjectInfo::key);
   std::ranges::sort(page.folders);

@@ -98,7 +98,7 @@ class Scram {
     if (fields[1] != "r=" + whole && fields[1] != "r=" + client_nonce_ + whole)
       return refused("the SCRAM nonce does not match");
     said_ += message.substr(0, message.size() - fields.back().size() - 1);
-    const std::string proof = base::decode_base64(fields.back().substr(2));
+    const std::string proof = base::decode_base64(fields.back().substr(2)).value_or("");
     const bool is_proved = kafka::is_scram_proof(mechanism_, credential_, said_, base::as_bytes(proof));
     if (!is_known_) return refused("the user has no SCRAM credential for this mechanism");
     if (!is_proved) return refused("invalid password");

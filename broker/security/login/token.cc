@@ -34,10 +34,7 @@ using Owned = std::unique_ptr<T, kafka::FreeWith<free_it>>;
 // Empty unless it is the one way to write these bytes.
 std::string decode(std::string_view text) {
   text = base::trim_end(text, "=");
-  std::string usual(text);
-  std::ranges::replace(usual, '-', '+');
-  std::ranges::replace(usual, '_', '/');
-  const std::string bytes = base::decode_base64(usual);
+  const std::string bytes = base::decode_base64url(text).value_or("");
   return base::encode_base64url(bytes) == text ? bytes : "";
 }
 

@@ -35,10 +35,9 @@ base::Result<Fields> read_fields(std::string_view text) {
 }
 
 base::Result<base::Bytes> read_base64(const Fields& fields, std::string_view name) {
-  const std::string bytes = base::decode_base64(fields.at(name));
-  if (!base::encode_base64(bytes).starts_with(fields.at(name)))
-    return refuse(fmt::format("{} is not base64", name));
-  return base::Bytes(bytes.begin(), bytes.end());
+  const auto bytes = base::decode_base64(fields.at(name));
+  if (!bytes) return refuse(fmt::format("{} is not base64", name));
+  return base::Bytes(bytes->begin(), bytes->end());
 }
 
 }  // namespace

@@ -77,9 +77,9 @@ base::Result<> read_manifests(const std::string& file, std::string_view bytes, s
   std::vector<std::string> warnings;
   auto documents = resources::parse_manifest(bytes, resources::ManifestMode::kStrict, &warnings);
   if (!documents && documents.error().code() != base::Errc::kLimitExceeded) {
-    documents = resources::parse_manifest(
-        without_unrelated_flaws(file, base::decode_by_byte_order_mark(bytes), findings),
-        resources::ManifestMode::kStrict, &warnings);
+    TRY_ASSIGN(const std::string text, base::decode_by_byte_order_mark(bytes));
+    documents = resources::parse_manifest(without_unrelated_flaws(file, text, findings),
+                                          resources::ManifestMode::kStrict, &warnings);
   }
   if (!documents) return base::fail(documents.error());
   for (const std::string& warning : warnings)

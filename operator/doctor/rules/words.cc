@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/json_string.h"
+#include "base/text_decoding.h"
 
 namespace penstock::diagnosis {
 namespace {

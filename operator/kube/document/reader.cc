@@ -47,10 +47,8 @@ base::Result<> parse_json_then_yaml(std::string_view text, TreeBuilder& builder)
 
 base::Result<std::string> decode(std::string_view bytes, TreeBuilder& builder) {
   if (bytes.size() > kFileBytesMax) return base::fail(base::Errc::kLimitExceeded, too_large("the input"));
-  base::DecodedText decoded = base::decode_to_valid_utf8(bytes);
-  if (decoded.first_invalid_line != 0)
-    builder.warn(decoded.first_invalid_line, "bytes that are not valid Unicode were replaced with U+FFFD");
-  return std::move(decoded.text);
+  TRY_ASSIGN(std::string text, base::decode_by_byte_order_mark(bytes));
+  return builder.mark_invalid_bytes(std::move(text));
 }
 
 }  // namespace

@@ -82,13 +82,10 @@ bool has_underscores_only_between_digits(const std::string& text) {
   return true;
 }
 
-base::Result<Json> resolve_binary(std::string text) {
-  std::erase_if(text, [](char c) { return c == '\n' || c == '\r'; });
-  const std::string bytes = base::decode_base64(text);
-  const std::size_t padding = (3 - bytes.size() % 3) % 3;
-  if (text.size() != (bytes.size() + padding) / 3 * 4 || !text.ends_with(std::string(padding, '=')))
-    return base::fail(base::Errc::kInvalidArgument, "the !!binary value is not valid base64");
-  return Json(base::repair_utf8(bytes).text);
+base::Result<Json> resolve_binary(std::string_view text) {
+  const auto bytes = base::decode_base64(text);
+  if (bytes && base::is_well_formed_utf8(*bytes)) return Json(*bytes);
+  return base::fail(base::Errc::kInvalidArgument, "the !!binary value is not UTF-8 text in valid base64");
 }
 
 // Formats a key as Go's %g formats a float32.

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "base/text_decoding.h"
 #include "operator/kube/document/scalar.h"
 
 namespace penstock::document {
@@ -35,7 +36,22 @@ std::unexpected<base::Error> invalid_at(int line, std::string_view cause) {
   return base::fail(base::Errc::kInvalidArgument, fmt::format("line {}: {}", line, cause));
 }
 
+// This is a noncharacter, which Unicode reserves for a program's internal use.
+constexpr std::string_view kInvalidByteMark = "\uFDD0";
+
+std::string TreeBuilder::mark_invalid_bytes(std::string text) {
+  has_invalid_bytes_ = !base::is_well_formed_utf8(text);
+  return has_invalid_bytes_ ? base::replace_invalid_utf8(text, kInvalidByteMark) : text;
+}
+
 base::Result<> TreeBuilder::add_scalar(int line, nlohmann::json value, const std::string& anchor) {
+  if (has_invalid_bytes_ && value.is_string() &&
+      value.get_ref<const std::string&>().contains(kInvalidByteMark)) {
+    const bool has_key = !open_.empty() && open_.back().key;
+    return invalid_at(
+        line, fmt::format("{} {} in double quotes",
+                          has_key ? "the value of " + open_.back().key->text : "the text", base::kNotUtf8));
+  }
   const Size size{1, value.is_string() ? value.get_ref<const std::string&>().size() : sizeof(double)};
   // A key is not a value, unless an anchor keeps it.
   TRY(charge(line, {expects_key() && anchor.empty() ? 0 : size.values, size.bytes}, 0));

@@ -32,6 +32,10 @@ class TreeBuilder {
 
   explicit TreeBuilder(DuplicateKeys duplicates) : duplicates_(duplicates) {}
 
+  // Returns the text to parse. The parsers reject bytes that are not UTF-8 even in a comment, so this
+  // replaces them with a mark, which add_scalar() rejects.
+  std::string mark_invalid_bytes(std::string text);
+
   // In a mapping, keys and values alternate. A document ends when its outermost value is complete.
   // An empty `anchor` means that the value has none.
   base::Result<> add_scalar(int line, nlohmann::json value, const std::string& anchor = {});
@@ -79,6 +83,7 @@ class TreeBuilder {
   Size total_;
   std::vector<Collection> open_;
   std::map<std::string, Anchor> anchors_;
+  bool has_invalid_bytes_ = false;
 };
 
 }  // namespace penstock::document

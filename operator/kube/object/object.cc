@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/base64.h"
 #include "base/json_depth.h"
 
 namespace penstock::kube {
@@ -71,6 +72,10 @@ std::optional<std::int32_t> int_at(const Json& object, std::string_view path) {
 bool flag_at(const Json& object, std::string_view path, bool otherwise) {
   const Json& value = value_at(object, path);
   return value.is_boolean() ? value.get<bool>() : otherwise;
+}
+
+std::string secret_entry(const Json& secret, const std::string& name) {
+  return base::decode_base64(member_text(value_at(secret, "/data"), name)).value_or("");
 }
 
 std::string member_text(const Json& object, const std::string& name, std::string otherwise) {

@@ -33,6 +33,9 @@ bool flag_at(const Json& object, std::string_view path, bool otherwise = false);
 
 // A member by its very name, which may have slashes in it.
 std::string member_text(const Json& object, const std::string& name, std::string otherwise = {});
+// Returns the decoded entry of a Secret, or an empty string if it is missing. API servers reject invalid
+// base64.
+std::string secret_entry(const Json& secret, const std::string& name);
 // An object of text, numbers and booleans, all as text.
 std::map<std::string, std::string> text_map(const Json& object);
 

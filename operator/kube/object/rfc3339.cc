@@ -1,9 +1,10 @@
 #include "operator/kube/object/rfc3339.h"
 
-#include <cstring>
 #include <ctime>
 
 #include <fmt/core.h>
+
+#include "base/date_time.h"
 
 namespace penstock::kube {
 namespace {
@@ -26,14 +27,8 @@ std::string rfc3339_micro(std::int64_t wall_ms) {
 }
 
 std::optional<std::int64_t> parse_rfc3339(std::string_view text) {
-  std::tm utc{};
-  const std::string copy(text);
-  const char* rest = ::strptime(copy.c_str(), "%Y-%m-%dT%H:%M:%S", &utc);
-  if (rest == nullptr) return std::nullopt;
-  if (*rest == '.') rest += 1 + std::strspn(rest + 1, "0123456789");
-  std::tm zone{};
-  const bool has_zone = ::strptime(rest, "%z", &zone) != nullptr;
-  return (static_cast<std::int64_t>(::timegm(&utc)) - (has_zone ? zone.tm_gmtoff : 0)) * 1000;
+  const auto time_ms = base::parse_date_time_ms(text);
+  return time_ms ? std::optional(*time_ms / 1000 * 1000) : std::nullopt;
 }
 
 }  // namespace penstock::kube

@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/date_time.h"
 #include "base/text.h"
 #include "operator/resources/backup/kafka_restore.h"
 #include "operator/resources/schema/validation.h"
-#include "operator/resources/values/date_time.h"
 
 namespace penstock::resources {
 namespace {
@@ -83,7 +83,7 @@ base::Result<Json> topic_restore_request(Json restore) {
   for (const Json& group : kube::list_at(spec, "/groups"))
     selection.groups.push_back(group.get<std::string>());
   if (spec.contains("until")) {
-    selection.until_ms = parse_date_time_ms(kube::text_at(spec, "/until")).value_or(-1);
+    selection.until_ms = base::parse_date_time_ms(kube::text_at(spec, "/until")).value_or(-1);
     if (*selection.until_ms < 0)
       return base::fail(base::Errc::kInvalidArgument,
                         "spec.until: expected an existing time such as 2027-01-02T09:41:00Z");

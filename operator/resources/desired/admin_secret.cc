@@ -17,7 +17,7 @@ Json build_admin_secret(const KafkaCluster& cluster, const std::string& token) {
 }
 
 base::Result<std::string> read_admin_token(const Json& secret) {
-  std::string token = base::decode_base64(kube::member_text(kube::value_at(secret, "/data"), kAdminTokenKey));
+  std::string token = kube::secret_entry(secret, kAdminTokenKey);
   if (token.empty()) {
     return base::fail(base::Errc::kCorrupt, "Secret " + kube::read_meta(secret).key() + " has no key " +
                                                 kAdminTokenKey +

@@ -113,16 +113,12 @@ bool accepts_authentication(const Json& listener, const std::string& type) {
   return std::find(types.begin(), types.end(), type) != types.end();
 }
 
-std::string client_mechanism(const Json& secret) {
-  return base::decode_base64(kube::member_text(kube::value_at(secret, "/data"), kMechanismEntry));
-}
+std::string client_mechanism(const Json& secret) { return kube::secret_entry(secret, kMechanismEntry); }
 
 Credentials read_credentials(const Json* secret) {
   Credentials credentials;
   if (secret == nullptr) return credentials;
-  const auto entry = [&](const char* name) {
-    return base::decode_base64(kube::member_text(kube::value_at(*secret, "/data"), name));
-  };
+  const auto entry = [&](const char* name) { return kube::secret_entry(*secret, name); };
   for (const auto& [name, member] : kEntries) credentials.*member = entry(name);
   for (const char* name : {kMechanismEntry, kStoredMechanismEntry})
     credentials.mechanism = kafka::scram_mechanism(entry(name)).value_or(credentials.mechanism);

@@ -4,6 +4,7 @@
 
 #include "base/aio/gate.h"
 #include "base/assert.h"
+#include "base/date_time.h"
 #include "base/net/http_message.h"
 #include "base/net/url.h"
 #include "base/objects/azure/batch.h"
@@ -43,7 +44,7 @@ void check_page(const objects::StoreResult<objects::ListPage>& page) {
 }
 
 void read_field(const std::string& text) {
-  (void)rest::parse_iso_time(text);
+  (void)base::parse_date_time_ms(text);
   (void)rest::parse_http_time(text);
   if (const auto url = net::parse_url(text))
     BASE_ASSERT((url->authority() + url->path).find_first_of("\r\n") == std::string::npos,

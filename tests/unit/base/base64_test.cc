@@ -18,7 +18,13 @@ TEST(Base64, EncodesAndDecodes) {
   }
   EXPECT_EQ(encode_base64("\xfb\xff\xfe"), "+//+");
   EXPECT_EQ(encode_base64url("\xfb\xff\xfe\xfb"), "-__--w");
-  EXPECT_EQ(decode_base64("Zm9v!Zm9v"), "foo");
+  EXPECT_EQ(decode_base64url("-__--w"), "\xfb\xff\xfe\xfb");
+}
+
+TEST(Base64, RejectsInvalidTextInsteadOfStoppingThere) {
+  using namespace std::string_view_literals;
+  for (const std::string_view text : {"Zm9v!Zm9v"sv, "Zg==Zg=="sv, "Zm9vZ"sv, "Zm9v\0Zm9v"sv, "-__-"sv})
+    EXPECT_EQ(decode_base64(text), std::nullopt) << text;
 }
 
 }  // namespace

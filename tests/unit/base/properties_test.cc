@@ -29,10 +29,16 @@ TEST(PropertiesFile, SyntaxAndEncodingAreJavas) {
       {R"(a\ b\=\:=\ \t\n\b\\u)", {{"a b=:", " \t\nb\\u"}}},
       {"a=\\u00\\\n  e9", {{"a", "\xc3\xa9"}}},
       {R"(a=\uD83D\ude00)", {{"a", "\xf0\x9f\x98\x80"}}},
-      {R"(a=\ud83dx\ude00)", {{"a", "?x?"}}},
-      {"caf\xe9=\\\xa0\xff", {{"caf\xc3\xa9", "\xc2\xa0\xc3\xbf"}}},
   };
   for (const auto& [text, expected] : cases) EXPECT_EQ(parse_properties(text).value(), expected) << text;
+}
+
+TEST(PropertiesFile, GuessesNoEncodingAndRepairsNoCharacter) {
+  EXPECT_EQ(parse_properties("# caf\xe9\npassword=caf\xe9").error().what(),
+            "line 2: 'password' is not valid UTF-8; save the file as UTF-8, or write each character outside "
+            "ASCII as \\uXXXX");
+  EXPECT_EQ(parse_properties(R"(a=\ud83dx\ude00)").error().what(),
+            R"(line 1: a \uXXXX escape is half of a surrogate pair)");
 }
 
 TEST(PropertiesFile, Utf8KeepsItsMeaningAndIsFlagged) {

@@ -11,23 +11,21 @@ TEST(TextDecoding, AByteOrderMarkSelectsTheEncoding) {
   for (const std::string_view bytes :
        {"\uFEFFz\U0001F600"sv, "\xff\xfez\0\x3d\xd8\0\xde"sv, "\xfe\xff\0z\xd8\x3d\xde\0"sv}) {
     EXPECT_EQ(decode_by_byte_order_mark(bytes), "z\U0001F600");
-    EXPECT_EQ(decode_to_valid_utf8(bytes).text, "z\U0001F600");
-    EXPECT_EQ(decode_to_valid_utf8(bytes).first_invalid_line, 0);
   }
 }
 
-TEST(TextDecoding, ReplacesUnpairedSurrogatesAndHalfUnits) {
-  const std::string_view bytes = "\xff\xfe\n\0\x3d\xd8\n"sv;
-  EXPECT_EQ(decode_by_byte_order_mark(bytes), "\n?");
-  EXPECT_EQ(decode_to_valid_utf8(bytes).text, "\n\uFFFD\uFFFD");
-  EXPECT_EQ(decode_to_valid_utf8(bytes).first_invalid_line, 2);
+TEST(TextDecoding, RejectsUnpairedSurrogatesAndHalfUnits) {
+  for (const std::string_view bytes : {"\xff\xfe\x3d\xd8\n\0"sv, "\xff\xfe\0\xde"sv, "\xff\xfez\0\n"sv})
+    EXPECT_FALSE(decode_by_byte_order_mark(bytes));
 }
 
-TEST(TextDecoding, RepairsInvalidUtf8OnlyOnRequest) {
-  const std::string_view bytes = "a\r\n\r\xe4z";
-  EXPECT_EQ(decode_by_byte_order_mark(bytes), bytes);
-  EXPECT_EQ(decode_to_valid_utf8(bytes).text, "a\r\n\r\uFFFDz");
-  EXPECT_EQ(decode_to_valid_utf8(bytes).first_invalid_line, 3);
+TEST(TextDecoding, LeavesInvalidUtf8ToTheCaller) {
+  for (const std::string_view bytes :
+       {"\xe4z"sv, "\xed\xa0\x80"sv, "\xc0\x80"sv, "\xf4\x90\x80\x80"sv, "z\xc3"sv}) {
+    EXPECT_EQ(decode_by_byte_order_mark(bytes), bytes);
+    EXPECT_FALSE(is_well_formed_utf8(bytes));
+  }
+  EXPECT_EQ(replace_invalid_utf8("\u00e9\xe4z\xc3"), "\u00e9\uFFFDz\uFFFD");
 }
 
 }  // namespace

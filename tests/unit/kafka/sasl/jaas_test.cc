@@ -14,9 +14,10 @@ TEST(JaasConfig, ReadsCommentsAndEscapesAsJava) {
   EXPECT_EQ(parse_jaas("M required a=\"${b}\";").value(), (Properties{{"a", "${b}"}}));
 }
 
-TEST(JaasConfig, AcceptsWhatEarlierReleasesAccepted) {
-  EXPECT_EQ(parse_jaas("M any a=123 b=/etc/ca.pem c=p@ss d=\"two\nlines\";").value(),
-            (Properties{{"a", "123"}, {"b", "/etc/ca.pem"}, {"c", "p@ss"}, {"d", "two\nlines"}}));
+TEST(JaasConfig, RejectsWhatJavaRejects) {
+  for (const char* text :
+       {"M any a=b;", "M required a=123;", "M required a=p@ss;", "M required a=\"two\nlines\";"})
+    EXPECT_FALSE(parse_jaas(text)) << text;
 }
 
 TEST(JaasFile, ReadsSectionsAndExpandsSystemProperties) {
@@ -42,7 +43,7 @@ TEST(JaasFile, ErrorsNameTheLineAndTheCauseButNoText) {
       {"S {\nM required;", "line 2: expected '}'"},
       {"S {};\n/*\n*/ S {};", "line 3: an earlier section"},
       {"# canary", "line 1: expected a section name such as KafkaServer; comments start with //"},
-      {"\xff\xfeS", "line 1: the file is encoded as UTF-16"},
+      {"\xff\xfeS", "the byte order mark says UTF-16"},
       {std::string(kJaasBytesMax + 1, ' '), "the JAAS configuration is larger than"},
       {"S { M required a=\"${big}${big}\"; };", "line 1: ${...} expands to more than"}};
   for (const auto& [text, expected] : cases) {

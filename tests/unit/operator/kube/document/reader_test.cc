@@ -88,9 +88,12 @@ TEST(DocumentReader, DecodesWhatEditorsSave) {
       {"a: 1\rb: 2\r", R"({"a":1,"b":2})"},
       {"\xff\xfe[\0\xe9\0\x3d\xd8\x00\xde]\0"s, R"(["é😀"])"},
       {"\xfe\xff\0[\0\xe9\xd8\x3d\xde\x00\0]"s, R"(["é😀"])"},
-      {"# caf\xe9\na: \xe9", "{\"a\":\"\uFFFD\"}"},
+      {"# caf\xe9\na: 1 # \xe9", R"({"a":1})"},
   });
-  EXPECT_EQ(read_stream("a: 1\n# caf\xe9")->warnings.at(0).substr(0, 8), "line 2: ");
+  EXPECT_TRUE(read_stream("a: 1\nb: caf\xe9")
+                  .error()
+                  .what()
+                  .starts_with("line 2: the value of b is not valid UTF-8"));
 }
 
 TEST(DocumentReader, KeepsTheLastDuplicateKeyOrRejectsIt) {
@@ -122,7 +125,7 @@ TEST(DocumentReader, NamesTheLineAndTheCauseOfAnError) {
       {"{{ .Values.name }}: 1", "line 1: a key must be a string, a number or a boolean"},
       {"\na: .inf", "line 2: JSON cannot represent .inf or .nan; quote the value if it is a string"},
       {"a: !!int x", "line 1: \"x\" is not a valid !!int"},
-      {"a: !!binary '*'", "line 1: the !!binary value is not valid base64"},
+      {"a: !!binary '*'", "line 1: the !!binary value is not UTF-8 text in valid base64"},
       {"%TAG ! x\n---\n", "line 1: %TAG directives are not supported"},
       {"{\"a\": 1}\n,", "line 2: invalid JSON: unexpected ','; expected '[', '{', or a literal"},
       {"{\r\n\"a\": 1\r\n\"b\": 2}", "line 3: invalid JSON: unexpected string literal; expected '}'"},

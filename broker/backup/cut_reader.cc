@@ -6,9 +6,8 @@
 #include <fmt/format.h>
 
 #include "broker/replication/types.h"
+#include "kafka/client/messages.h"
 #include "kafka/error_codes.h"
-#include "kafka/messages/fetch_request.h"
-#include "kafka/messages/fetch_response.h"
 #include "kafka/record_validation.h"
 
 namespace penstock::backup {
@@ -36,27 +35,17 @@ aio::Task<base::Result<>> CutReader::fetch(Fetched& fetched) {
   if (!image->topic(cut_.partition.topic->id)) co_return cut_outdated("the topic was deleted");
   CO_TRY_ASSIGN(const Leader leader, find_leader(*image, cut_.partition));
   if (is_compacted_ && leader.epoch != cut_.leader_epoch) co_return cut_outdated("its leader has changed");
-  kafka::FetchRequest request;
-  request.max_wait_ms = kCutFetchWaitMs;
-  request.min_bytes = 1;
-  request.max_bytes = kCutFetchBytes;
-  auto& topic = request.topics.emplace_back();
-  topic.topic = cut_.partition.topic->name;
-  topic.topic_id = cut_.partition.topic->id;
-  auto& wanted = topic.partitions.emplace_back();
-  wanted.partition = cut_.partition.index;
-  wanted.current_leader_epoch = leader.epoch;
-  wanted.fetch_offset = position_;
-  wanted.partition_max_bytes = kCutFetchBytes;
-  CO_TRY_ASSIGN(auto response, co_await cluster_.call(leader.broker, std::move(request)));
-  CO_TRY(check_response(response.error_code));
-  if (response.responses.empty() || response.responses.front().partitions.empty())
-    co_return incomplete_response();
-  auto& row = response.responses.front().partitions.front();
-  if (row.error_code == kafka::to_wire(kafka::ErrorCode::kOffsetOutOfRange))
-    co_return co_await follow_log_start(fetched);
-  CO_TRY(check_response(row.error_code));
-  fetched = {.records = std::move(row.records).value_or(kafka::RecordsRef{})};
+  const view::FetchQuery query{{cut_.partition.topic->name, cut_.partition.index},
+                               cut_.partition.topic->id,
+                               leader.epoch,
+                               position_,
+                               kCutFetchBytes,
+                               kCutFetchWaitMs};
+  CO_TRY_ASSIGN(auto response, co_await cluster_.call(leader.broker, view::fetch_request(query)));
+  kafka::FetchedBatches batches = view::to_batches(std::move(response));
+  if (batches.error == kafka::ErrorCode::kOffsetOutOfRange) co_return co_await follow_log_start(fetched);
+  CO_TRY(check_response(kafka::to_wire(batches.error)));
+  fetched = {.records = std::move(batches.records)};
   co_return take_batches(fetched);
 }
 

@@ -18,8 +18,7 @@
 #include "broker/backup/topic_claim.h"
 #include "broker/backup/topic_entries.h"
 #include "broker/replication/restored_append.h"
-#include "kafka/messages/describe_configs_request.h"
-#include "kafka/messages/describe_configs_response.h"
+#include "kafka/client/messages.h"
 #include "kafka/restore_configs.h"
 #include "kafka/topic_lifecycle.h"
 
@@ -284,10 +283,8 @@ class TopicsRestore {
 
   // Producers do not retry POLICY_VIOLATION, so the job waits for a moment until the brokers accept them.
   aio::Task<> wait_for_release(kafka::NodeId broker, std::string topic) {
-    kafka::DescribeConfigsRequest request;
-    request.resources.push_back({.resource_type = static_cast<std::int8_t>(metadata::ResourceType::kTopic),
-                                 .resource_name = std::move(topic),
-                                 .configuration_keys = std::vector{std::string(kafka::kReadOnlyConfig)}});
+    const auto request =
+        view::configs_request({.names = {std::move(topic)}, .keys = {std::string(kafka::kReadOnlyConfig)}});
     for (int checks = 0; checks < kReleaseChecksMax; ++checks) {
       const auto response = co_await cluster_.call(broker, request, base::seconds(1));
       if (!response || response->results.empty() || response->results.front().configs.empty()) break;

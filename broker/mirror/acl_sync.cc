@@ -8,13 +8,13 @@
 
 #include "base/quantity_words.h"
 #include "kafka/client/access.h"
+#include "kafka/client/partition_reader.h"
 #include "kafka/messages/create_acls_request.h"
 #include "kafka/messages/create_acls_response.h"
 #include "kafka/messages/delete_acls_request.h"
 #include "kafka/messages/delete_acls_response.h"
 #include "kafka/messages/describe_acls_request.h"
 #include "kafka/messages/describe_acls_response.h"
-#include "kafka/mirror/partition_reader.h"
 #include "kafka/revocation.h"
 
 namespace penstock::mirror {
@@ -38,7 +38,7 @@ kafka::DescribeAclsRequest all_acls_request() {
 
 base::Result<AclSet> acls_of(const base::Result<kafka::DescribeAclsResponse>& response, const char* side) {
   const base::Result<> checked =
-      response ? check_error_code(response->error_code) : base::fail(response.error());
+      response ? kafka::check_error_code(response->error_code) : base::fail(response.error());
   if (response && response->error_code == kafka::to_wire(kafka::ErrorCode::kSecurityDisabled))
     return base::fail(base::Errc::kInvalidArgument, std::string(side) + " has no authorizer");
   if (!checked) return base::fail(checked.error().context(std::string("failed to list the ACLs of ") + side));

@@ -8,35 +8,27 @@
 #include "base/quantity_words.h"
 #include "base/saturating.h"
 #include "broker/peers/disk_space.h"
-#include "kafka/messages/describe_log_dirs_request.h"
-#include "kafka/messages/describe_log_dirs_response.h"
+#include "kafka/client/messages.h"
 
 namespace penstock::mirror {
 
 aio::Task<std::optional<std::int64_t>> DiskCheck::read_needed_bytes(
     const SourceCluster& source, const std::map<std::string, std::int64_t>& replicas) const {
-  std::map<kafka::NodeId, kafka::DescribeLogDirsRequest> requests;
+  std::map<kafka::NodeId, std::vector<view::TopicPartition>> by_leader;
   for (const auto& [name, count] : replicas) {
-    const std::vector<SourceLeader>& leaders = source.topics.at(name).leaders;
-    for (std::size_t i = 0; i < leaders.size(); ++i) {
-      auto& topics = *requests[leaders[i].broker].topics;
-      if (topics.empty() || topics.back().topic != name) topics.emplace_back().topic = name;
-      topics.back().partitions.push_back(static_cast<std::int32_t>(i));
-    }
+    for (std::int32_t index = 0; const SourceLeader& leader : source.topics.at(name).leaders)
+      by_leader[leader.broker].push_back({name, index++});
   }
   std::int64_t bytes = 0;
-  for (auto& [broker, request] : requests) {
-    const auto response = co_await source_.call(broker, std::move(request));
+  for (const auto& [broker, led] : by_leader) {
+    const auto response = co_await source_.call(broker, view::log_dirs_request(led));
+    const auto dirs = response ? view::to_log_dirs(*response) : base::fail(response.error());
     // A user without Describe on the cluster gets no results.
-    if (!response || response->results.empty()) co_return std::nullopt;
-    for (const auto& directory : response->results) {
-      for (const auto& topic : directory.topics) {
-        const auto count = replicas.find(topic.name);
-        for (const auto& partition : topic.partitions) {
-          if (count != replicas.end() && !partition.is_future_key && partition.partition_size > 0)
-            bytes =
-                base::saturating_add(bytes, base::saturating_mul(partition.partition_size, count->second));
-        }
+    if (!dirs || dirs->empty()) co_return std::nullopt;
+    for (const view::LogDir& dir : *dirs) {
+      for (const view::ReplicaSize& one : dir.replicas) {
+        if (const auto count = replicas.find(one.where.topic); count != replicas.end() && !one.is_future)
+          bytes = base::saturating_add(bytes, base::saturating_mul(one.bytes, count->second));
       }
     }
   }

@@ -11,7 +11,7 @@
 #include "base/metrics.h"
 #include "broker/mirror/channel_planner.h"
 #include "broker/mirror/local_topic.h"
-#include "kafka/client/fetch_by_name.h"
+#include "kafka/client/by_name.h"
 #include "kafka/messages/fetch_response.h"
 
 namespace penstock::mirror {
@@ -211,7 +211,7 @@ aio::Task<base::Result<std::vector<LocalWrite>>> FetchChannel::request_records(
   const bool has_ids =
       std::ranges::none_of(partitions, [](const auto& led) { return led->source_topic.is_zero(); });
   const std::int16_t highest =
-      has_ids ? kafka::FetchRequest::kHighestVersion : kafka::FetchByName::kHighestVersion;
+      has_ids ? kafka::FetchRequest::kHighestVersion : kafka::ByName<kafka::FetchRequest>::kHighestVersion;
   // The session of a channel that closes would take one of the source's slots for minutes.
   const bool uses_session =
       channel_ <= kPermanentChannels &&
@@ -228,8 +228,8 @@ aio::Task<base::Result<std::vector<LocalWrite>>> FetchChannel::request_records(
   FetchedRows rows =
       rows_of(partitions, *response, outcome == SourceSession::Outcome::kChanges,
               {.requested_ms = requested_ms, .received_ms = context_.reactor.wall_ms(), .broker = broker_});
-  const bool is_by_name = !connection_->common_version(kafka::FetchRequest::kApiKey,
-                                                       kafka::FetchByName::kHighestVersion + 1, highest);
+  const bool is_by_name = !connection_->common_version(
+      kafka::FetchRequest::kApiKey, kafka::ByName<kafka::FetchRequest>::kHighestVersion + 1, highest);
   if (is_by_name) drop_late_rows(partitions, rows, context_.reactor.now());
   std::vector<LocalWrite> writes = co_await prepare_writes(partitions, rows);
   note_response(partitions, rows, writes, is_by_name);

@@ -8,8 +8,7 @@
 #include "base/config_text.h"
 #include "base/quantity_words.h"
 #include "kafka/client/admin_client.h"
-#include "kafka/messages/describe_configs_request.h"
-#include "kafka/messages/describe_configs_response.h"
+#include "kafka/client/messages.h"
 
 namespace penstock::mirror {
 
@@ -61,23 +60,14 @@ aio::Task<base::Result<>> SendBufferCheck::measure() {
     round_trip = std::min(round_trip, reactor.now() - started);
   }
   const kafka::NodeId broker = source_.some_broker();
-  kafka::DescribeConfigsRequest request;
-  request.resources.push_back(
-      {.resource_type = kafka::kResourceBroker,
-       .resource_name = std::to_string(broker.value()),
-       .configuration_keys = std::vector<std::string>{kSendBufferConfig, kPenstockConfig}});
-  CO_TRY_ASSIGN(const auto response, co_await source_.call(broker, std::move(request)));
-  std::optional<std::int64_t> buffer_bytes;
-  bool is_penstock = false;
-  for (const auto& result : response.results) {
-    for (const auto& row : result.configs) {
-      is_penstock |= row.name == kPenstockConfig;
-      if (row.name == kSendBufferConfig && row.value)
-        buffer_bytes = base::parse_config_integer(base::ConfigType::kInt, *row.value);
-    }
-  }
-  limit_ = is_penstock ? std::nullopt
-                       : send_buffer_limit(buffer_bytes, round_trip, context_.spec.bytes_per_second);
+  const view::ConfigQuery query{
+      view::ConfigOwner::kBroker, {std::to_string(broker.value())}, {kSendBufferConfig, kPenstockConfig}};
+  CO_TRY_ASSIGN(auto response, co_await source_.call(broker, view::configs_request(query)));
+  const view::Configs configs = view::to_configs(query, std::move(response)).front();
+  limit_ =
+      configs.find(kPenstockConfig) != nullptr
+          ? std::nullopt
+          : send_buffer_limit(configs.number(kSendBufferConfig), round_trip, context_.spec.bytes_per_second);
   co_return base::Result<>{};
 }
 

@@ -5,10 +5,9 @@
 #include <fmt/format.h>
 
 #include "base/aio/concurrently.h"
+#include "kafka/client/messages.h"
 #include "kafka/messages/list_offsets_request.h"
 #include "kafka/messages/list_offsets_response.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
 
 namespace penstock::mirror {
 
@@ -17,7 +16,6 @@ namespace {
 // A broker that stops waits for the connections that are being opened.
 constexpr base::Duration kSourceConnectTimeout = base::seconds(5);
 constexpr std::size_t kAddressesPerCall = 4;
-constexpr std::int32_t kReadPermission = 1 << 3;
 
 base::Error source_closed() { return {base::Errc::kShuttingDown, "the mirror is stopping"}; }
 
@@ -30,7 +28,7 @@ SourceCluster source_cluster_of(const kafka::MetadataResponse& response) {
     topic = {.error = static_cast<kafka::ErrorCode>(row.error_code),
              .id = row.topic_id,
              .is_internal = row.is_internal,
-             .is_readable = operations <= 0 || (operations & kReadPermission) != 0,
+             .is_readable = operations <= 0 || view::is_allowed(operations, view::Operation::kRead),
              .leaders = std::vector<SourceLeader>(row.partitions.size())};
     for (const auto& partition : row.partitions) {
       const std::int64_t replicas = std::ssize(partition.replica_nodes);
@@ -151,12 +149,7 @@ void SourceClient::close_unused_links() {
 
 aio::Task<base::Result<SourceCluster>> SourceClient::describe(std::optional<std::vector<std::string>> topics,
                                                               bool checks_permissions) {
-  kafka::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  request.include_topic_authorized_operations = checks_permissions;
-  if (!topics) request.topics.reset();
-  for (const std::string& name : topics.value_or(std::vector<std::string>()))
-    request.topics->emplace_back().name = name;
+  const kafka::MetadataRequest request = view::metadata_request({std::move(topics), checks_permissions});
   std::optional<base::Error> error;
   for (const kafka::Endpoint& endpoint : candidates()) {
     const Opened opened = co_await connection_at(endpoint, 0);

@@ -6,11 +6,8 @@
 
 #include "base/config_text.h"
 #include "broker/metadata/config_validation.h"
-#include "kafka/client/admin_client.h"
+#include "kafka/client/messages.h"
 #include "kafka/config/kafka_configs.h"
-#include "kafka/messages/describe_configs_request.h"
-#include "kafka/messages/describe_configs_response.h"
-#include "kafka/mirror/partition_reader.h"
 #include "kafka/mirror_configs.h"
 #include "kafka/own_topic_configs.h"
 
@@ -74,21 +71,16 @@ aio::Task<base::Result<ConfigsByTopic>> read_source_configs(SourceClient& source
                                                             std::vector<std::string> topics) {
   ConfigsByTopic all;
   for (std::span<const std::string> left = topics; !left.empty();) {
-    kafka::DescribeConfigsRequest request;
-    for (const std::string& topic : left.first(std::min(left.size(), kTopicsPerDescribe)))
-      request.resources.push_back({.resource_type = kafka::kResourceTopic,
-                                   .resource_name = topic,
-                                   .configuration_keys = std::nullopt});
-    left = left.subspan(request.resources.size());
-    CO_TRY_ASSIGN(const auto response, co_await source.call(source.some_broker(), std::move(request)));
-    for (const auto& result : response.results) {
+    const auto some = left.first(std::min(left.size(), kTopicsPerDescribe));
+    left = left.subspan(some.size());
+    const view::ConfigQuery query{.names = {some.begin(), some.end()}};
+    CO_TRY_ASSIGN(auto response, co_await source.call(source.some_broker(), view::configs_request(query)));
+    for (const view::Configs& found : view::to_configs(query, std::move(response))) {
       std::vector<SourceConfig> configs;
-      for (const auto& row : result.configs) {
-        if (row.value)
-          configs.push_back({row.name, *row.value, row.config_source == kafka::kSourceDynamicTopic});
+      for (const view::Config& row : found.configs) {
+        if (row.value) configs.push_back({row.name, *row.value, row.source == view::ConfigSource::kTopic});
       }
-      const base::Result<> checked = check_error_code(result.error_code);
-      all.emplace(result.resource_name, checked ? mirrored_configs(configs) : base::fail(checked.error()));
+      all.emplace(found.name, found.error ? base::fail(*found.error) : mirrored_configs(configs));
     }
   }
   co_return all;

@@ -9,6 +9,7 @@
 
 #include "base/aio/concurrently.h"
 #include "broker/coordinator/runtime/internal_topics.h"
+#include "kafka/client/partition_reader.h"
 #include "kafka/messages/describe_share_group_offsets_request.h"
 #include "kafka/messages/describe_share_group_offsets_response.h"
 #include "kafka/messages/find_coordinator_request.h"
@@ -17,7 +18,6 @@
 #include "kafka/messages/list_groups_response.h"
 #include "kafka/messages/offset_fetch_request.h"
 #include "kafka/messages/offset_fetch_response.h"
-#include "kafka/mirror/partition_reader.h"
 
 namespace penstock::mirror {
 
@@ -39,7 +39,7 @@ aio::Task<base::Result<>> read_committed_offsets(SourceClient& client, kafka::No
                                                                          kOffsetFetchVersion);
   CO_TRY_ASSIGN(const auto response,
                 co_await client.call(connection, std::move(request), kOffsetFetchVersion));
-  CO_TRY(check_error_code(response.error_code));
+  CO_TRY(kafka::check_error_code(response.error_code));
   for (const auto& topic : response.topics) {
     for (const auto& row : topic.partitions) {
       if (row.error_code == kafka::to_wire(kafka::ErrorCode::kUnstableOffsetCommit)) {
@@ -47,7 +47,7 @@ aio::Task<base::Result<>> read_committed_offsets(SourceClient& client, kafka::No
         found.unstable.insert(group.group);
         continue;
       }
-      CO_TRY(check_error_code(row.error_code));
+      CO_TRY(kafka::check_error_code(row.error_code));
       if (row.committed_offset >= 0)
         group.offsets[{topic.name, row.partition_index}] = {row.committed_offset, row.metadata};
     }
@@ -61,10 +61,10 @@ aio::Task<base::Result<>> read_start_offsets(SourceClient& client, kafka::NodeId
   request.groups.push_back({.group_id = group.group, .topics = std::nullopt});
   CO_TRY_ASSIGN(const auto response, co_await client.call(broker, std::move(request)));
   if (response.groups.empty()) co_return peers::incomplete_response();
-  CO_TRY(check_error_code(response.groups.front().error_code));
+  CO_TRY(kafka::check_error_code(response.groups.front().error_code));
   for (const auto& topic : response.groups.front().topics) {
     for (const auto& row : topic.partitions) {
-      CO_TRY(check_error_code(row.error_code));
+      CO_TRY(kafka::check_error_code(row.error_code));
       if (row.start_offset >= 0) group.offsets[{topic.topic_name, row.partition_index}] = {row.start_offset};
     }
   }
@@ -80,7 +80,7 @@ aio::Task<base::Result<>> read_unlisted_group(SourceClient& client, bool require
   request.key = group.group;
   CO_TRY_ASSIGN(const auto response,
                 co_await client.call(connection, std::move(request), kFindCoordinatorVersion));
-  CO_TRY(check_error_code(response.error_code));
+  CO_TRY(kafka::check_error_code(response.error_code));
   co_return co_await read_committed_offsets(client, kafka::NodeId(response.node_id), requires_stable, group,
                                             found);
 }
@@ -120,7 +120,7 @@ aio::Task<SourceGroups> read_source_groups(aio::Reactor& reactor, SourceClient& 
       reactor, source.brokers.size(), kRequestsAtOnce, [&](std::size_t i) -> aio::Task<> {
         const auto response = co_await client.call(source.brokers[i], kafka::ListGroupsRequest());
         const base::Result<> checked =
-            response ? check_error_code(response->error_code) : base::fail(response.error());
+            response ? kafka::check_error_code(response->error_code) : base::fail(response.error());
         if (!note(checked,
                   fmt::format("failed to list the groups of the source's broker {}", source.brokers[i])))
           co_return;

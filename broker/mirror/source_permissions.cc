@@ -3,8 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
+#include "kafka/client/messages.h"
 #include "kafka/messages/offset_fetch_request.h"
 #include "kafka/messages/offset_fetch_response.h"
 
@@ -17,7 +16,6 @@ constexpr std::size_t kProbesMax = 20;
 // These are the last versions that report the permissions on the cluster, and that have one group.
 constexpr std::int16_t kProbeMetadataVersion = 10;
 constexpr std::int16_t kProbeOffsetFetchVersion = 7;
-constexpr std::int32_t kDescribePermission = 1 << 8;
 
 // A name without * needs no probe, because the mirror requests it anyway.
 std::vector<std::string> probe_names(const Selection& selection) {
@@ -34,10 +32,8 @@ std::vector<std::string> probe_names(const Selection& selection) {
 
 aio::Task<base::Result<SourcePermissions::Hidden>> SourcePermissions::probe() const {
   CO_TRY_ASSIGN(auto connection, co_await source_.connection(source_.some_broker()));
-  kafka::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
+  kafka::MetadataRequest request = view::metadata_request({probe_names(spec_.topics)});
   request.include_cluster_authorized_operations = true;
-  for (const std::string& name : probe_names(spec_.topics)) request.topics->emplace_back().name = name;
   CO_TRY_ASSIGN(const auto described,
                 co_await source_.call(connection, std::move(request), kProbeMetadataVersion));
   Hidden hidden;
@@ -46,7 +42,7 @@ aio::Task<base::Result<SourcePermissions::Hidden>> SourcePermissions::probe() co
   });
   // With Describe on the cluster, ListGroups returns every group.
   const std::int32_t operations = described.cluster_authorized_operations;
-  if (operations > 0 && (operations & kDescribePermission) != 0) co_return hidden;
+  if (view::is_allowed(operations, view::Operation::kDescribe)) co_return hidden;
   for (const std::string& name : probe_names(spec_.groups)) {
     // A broker checks the permission before it checks that it is the coordinator.
     kafka::OffsetFetchRequest fetch;

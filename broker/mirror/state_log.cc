@@ -5,11 +5,10 @@
 
 #include "base/aio/sleep.h"
 #include "broker/peers/read_only_writes.h"
+#include "kafka/client/messages.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/create_topics_request.h"
 #include "kafka/messages/create_topics_response.h"
-#include "kafka/messages/fetch_request.h"
-#include "kafka/messages/fetch_response.h"
 #include "kafka/restore_configs.h"
 
 namespace penstock::mirror {
@@ -62,20 +61,13 @@ aio::Task<base::Result<std::int64_t>> StateLog::append(base::Bytes batch) {
 aio::Task<base::Result<>> StateLog::load() {
   CO_TRY_ASSIGN(const std::int64_t end, co_await append({}));
   if (end == 0) co_return base::Result<>{};
-  kafka::FetchRequest request;
-  request.topics.push_back(
-      {.topic = std::string(kafka::kMirrorStateTopic), .topic_id = term_.topic, .partitions = {}});
-  auto& wanted = request.topics.front().partitions.emplace_back();
-  wanted.current_leader_epoch = term_.epoch;
-  wanted.fetch_offset = end - 1;
-  wanted.partition_max_bytes = 1;
-  CO_TRY_ASSIGN(const auto response, co_await cluster_.call(cluster_.self(), std::move(request)));
-  if (response.responses.empty() || response.responses.front().partitions.empty())
-    co_return peers::incomplete_response();
-  const auto& row = response.responses.front().partitions.front();
-  CO_TRY(check_response(row.error_code));
-  if (!row.records || row.records->bytes.empty()) co_return peers::incomplete_response();
-  CO_TRY_ASSIGN(states_, decode_states(row.records->bytes));
+  const view::FetchQuery query{
+      {std::string(kafka::kMirrorStateTopic), 0}, term_.topic, term_.epoch, end - 1, 1};
+  CO_TRY_ASSIGN(auto response, co_await cluster_.call(cluster_.self(), view::fetch_request(query)));
+  const kafka::FetchedBatches last = view::to_batches(std::move(response));
+  CO_TRY(check_response(kafka::to_wire(last.error)));
+  if (last.records.bytes.empty()) co_return peers::incomplete_response();
+  CO_TRY_ASSIGN(states_, decode_states(last.records.bytes));
   co_return base::Result<>{};
 }
 

@@ -10,10 +10,9 @@
 #include "broker/peers/read_only_writes.h"
 #include "broker/replication/types.h"
 #include "kafka/client/admin_client.h"
+#include "kafka/client/messages.h"
 #include "kafka/messages/create_topics_request.h"
 #include "kafka/messages/create_topics_response.h"
-#include "kafka/messages/describe_configs_request.h"
-#include "kafka/messages/describe_configs_response.h"
 #include "kafka/restore_configs.h"
 #include "kafka/topic_lifecycle.h"
 
@@ -28,6 +27,16 @@ std::unexpected<base::Error> topic_in_use(std::string_view why) {
                                 why));
 }
 
+aio::Task<base::Result<view::Configs>> describe_broker(const peers::ClusterClient& cluster, kafka::NodeId id,
+                                                       std::vector<std::string> keys) {
+  const view::ConfigQuery query{view::ConfigOwner::kBroker, {std::to_string(id.value())}, std::move(keys)};
+  CO_TRY_ASSIGN(auto response, co_await cluster.call(id, view::configs_request(query)));
+  view::Configs configs = view::to_configs(query, std::move(response)).front();
+  CO_TRY(check_response(kafka::to_wire(configs.code)));
+  if (configs.error) co_return peers::incomplete_response();
+  co_return configs;
+}
+
 }  // namespace
 
 aio::Task<base::Result<>> TopicCreator::check_brokers() {
@@ -37,15 +46,10 @@ aio::Task<base::Result<>> TopicCreator::check_brokers() {
     const auto checked = checked_brokers_.find(id);
     if (broker->is_fenced || (checked != checked_brokers_.end() && checked->second == broker->epoch))
       continue;
-    kafka::DescribeConfigsRequest request;
-    request.resources.push_back(
-        {.resource_type = kafka::kResourceBroker,
-         .resource_name = std::to_string(id.value()),
-         .configuration_keys = {{std::string(context_.broker.config.sync_interval_ms.name())}}});
-    CO_TRY_ASSIGN(const auto response, co_await context_.cluster.call(id, std::move(request)));
-    if (response.results.empty()) co_return peers::incomplete_response();
-    CO_TRY(check_response(response.results.front().error_code));
-    if (response.results.front().configs.empty())
+    CO_TRY_ASSIGN(const view::Configs found,
+                  co_await describe_broker(context_.cluster, id,
+                                           {std::string(context_.broker.config.sync_interval_ms.name())}));
+    if (found.configs.empty())
       co_return base::fail(base::Errc::kUnsupported,
                            fmt::format("broker {} does not support mirrors. Upgrade it", id));
     checked_brokers_[id] = broker->epoch;
@@ -55,23 +59,12 @@ aio::Task<base::Result<>> TopicCreator::check_brokers() {
 
 aio::Task<base::Result<>> TopicCreator::load_defaults() {
   if (default_replicas_ > 0) co_return base::Result<>{};
-  const kafka::NodeId self = context_.cluster.self();
-  kafka::DescribeConfigsRequest request;
-  request.resources.push_back({.resource_type = kafka::kResourceBroker,
-                               .resource_name = std::to_string(self.value()),
-                               .configuration_keys = std::vector<std::string>{
-                                   "default.replication.factor", "remote.log.storage.system.enable"}});
-  CO_TRY_ASSIGN(const auto response, co_await context_.cluster.call(self, std::move(request)));
-  if (response.results.empty()) co_return peers::incomplete_response();
-  CO_TRY(check_response(response.results.front().error_code));
-  for (const auto& config : response.results.front().configs) {
-    const std::string value = config.value.value_or("");
-    if (config.name == "default.replication.factor") {
-      default_replicas_ = base::parse_config_integer(base::ConfigType::kLong, value).value_or(0);
-    } else {
-      has_tiered_storage_ = base::parse_config_boolean(value) == true;
-    }
-  }
+  constexpr const char* kReplicas = "default.replication.factor";
+  constexpr const char* kTiering = "remote.log.storage.system.enable";
+  CO_TRY_ASSIGN(const view::Configs configs,
+                co_await describe_broker(context_.cluster, context_.cluster.self(), {kReplicas, kTiering}));
+  default_replicas_ = configs.number(kReplicas).value_or(0);
+  has_tiered_storage_ = base::parse_config_boolean(configs.text(kTiering)) == true;
   co_return base::Result<>{};
 }
 

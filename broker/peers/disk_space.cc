@@ -1,12 +1,10 @@
 #include "broker/peers/disk_space.h"
 
 #include <algorithm>
-#include <numeric>
 #include <utility>
 
 #include "broker/replication/disk_admission.h"
-#include "kafka/messages/describe_log_dirs_request.h"
-#include "kafka/messages/describe_log_dirs_response.h"
+#include "kafka/client/messages.h"
 
 namespace penstock::peers {
 
@@ -20,24 +18,16 @@ aio::Task<std::optional<DiskSpace>> read_disk_space(const ClusterClient& cluster
                                                     std::vector<TopicPtr> topics) {
   const metadata::ImagePtr image = cluster.image();
   if (image->broker(broker) == nullptr || image->broker(broker)->is_fenced) co_return std::nullopt;
-  kafka::DescribeLogDirsRequest request;
-  request.topics.emplace();
-  for (const TopicPtr& topic : topics) {
-    auto& wanted = request.topics->emplace_back();
-    wanted.topic = topic->name;
-    wanted.partitions.resize(topic->partitions.size());
-    std::iota(wanted.partitions.begin(), wanted.partitions.end(), 0);
-  }
-  const auto response = co_await cluster.call(broker, std::move(request), kDiskSpaceTimeout);
-  if (!response || response->results.size() != 1 || response->results.front().usable_bytes < 0)
-    co_return std::nullopt;
-  const auto& directory = response->results.front();
-  const std::int64_t kept = replication::disk_margin_bytes(directory.total_bytes);
-  DiskSpace space{.free_bytes = std::max<std::int64_t>(directory.usable_bytes - kept, 0)};
-  for (const auto& topic : directory.topics) {
-    for (const auto& partition : topic.partitions) space.used_bytes += partition.partition_size;
-  }
-  co_return space;
+  std::vector<view::TopicPartition> wanted;
+  for (const TopicPartition& partition : partitions_of(topics))
+    wanted.push_back({partition.topic->name, partition.index});
+  const auto response = co_await cluster.call(broker, view::log_dirs_request(wanted), kDiskSpaceTimeout);
+  const auto dirs = response ? view::to_log_dirs(*response) : base::fail(response.error());
+  if (!dirs || dirs->size() != 1 || !dirs->front().usable_bytes) co_return std::nullopt;
+  const view::LogDir& dir = dirs->front();
+  const std::int64_t kept = replication::disk_margin_bytes(dir.total_bytes.value_or(-1));
+  co_return DiskSpace{.free_bytes = std::max<std::int64_t>(*dir.usable_bytes - kept, 0),
+                      .used_bytes = dir.bytes};
 }
 
 aio::Task<std::optional<DiskSpace>> read_total_disk_space(const ClusterClient& cluster,

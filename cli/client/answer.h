@@ -12,7 +12,7 @@
 
 #include "cli/client/admin_command.h"
 #include "cli/framework/command.h"
-#include "cli/view/gap.h"
+#include "kafka/client/gap.h"
 
 namespace penstock::cli {
 

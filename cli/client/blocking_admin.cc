@@ -10,7 +10,6 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "cli/client/client_config.h"
-#include "cli/client/client_error.h"
 #include "cli/client/detour.h"
 #include "cli/client/rdkafka_handle.h"
 #include "cli/client/tool_rules.h"
@@ -70,10 +69,6 @@ kafka::AdminClient& BlockingAdmin::operator*() { return parts_->client; }
 const AdminOptions& BlockingAdmin::options() const { return parts_->options; }
 
 bool BlockingAdmin::is_at_controllers() const { return parts_->is_at_controllers; }
-
-base::Error BlockingAdmin::refusal(std::int16_t code, const std::optional<std::string>& message) {
-  return item_error(code, message);
-}
 
 BlockingAdmin BlockingAdmin::at(kafka::Endpoint node) const {
   AdminOptions client = parts_->options;

@@ -60,15 +60,12 @@ class BlockingAdmin {
     if (!response || response->error_code == 0) return response;
     std::optional<std::string> message;
     if constexpr (requires { response->error_message; }) message = response->error_message;
-    return base::fail(refusal(response->error_code, message));
+    return base::fail(kafka::response_error(response->error_code, message));
   }
 
   bool is_at_controllers() const;
   // The brokers or the controllers, sorted by id.
   base::Result<kafka::DescribeClusterResponse> nodes(bool includes_fenced = false);
-
-  // In the node's words, else in those of the code.
-  static base::Error refusal(std::int16_t code, const std::optional<std::string>& message);
 
  private:
   struct Parts;

@@ -2,8 +2,6 @@
 
 #include <re2/re2.h>
 
-#include "kafka/error_codes.h"
-
 namespace penstock::cli {
 
 namespace {
@@ -44,12 +42,6 @@ std::string explain_client_error(std::string_view text) {
     if (!address.empty()) return address.append(known.help);
   }
   return std::string(text);
-}
-
-base::Error item_error(std::int16_t code, const std::optional<std::string>& message) {
-  if (message && !message->empty()) return base::Error(base::Errc::kConflict, *message);
-  return base::Error(base::Errc::kConflict,
-                     std::string(kafka::error_message(static_cast<kafka::ErrorCode>(code))));
 }
 
 }  // namespace penstock::cli

@@ -78,8 +78,8 @@ Task<Result<Answer>> describe_brokers(Asked asked) {
   Answer answer = brokers_overview(cluster, {&*broker});
   Columns dirs({"DIRECTORY", "SIZE", "FREE", "OF", "ERROR"});
   for (const view::LogDir& dir : broker->log_dirs)
-    dirs.add(
-        {dir.path, size_text(dir.bytes), size_text(dir.usable_bytes), size_text(dir.total_bytes), dir.error});
+    dirs.add({dir.path, size_text(dir.bytes), size_text(dir.usable_bytes), size_text(dir.total_bytes),
+              dir.error == kafka::ErrorCode::kNone ? "" : std::string(kafka::error_message(dir.error))});
   if (!broker->log_dirs.empty()) answer.text += "\n" + dirs.text();
   if (state_of(*broker) != "up") co_return answer;
   view::ConfigQuery query{.owner = view::ConfigOwner::kBroker,

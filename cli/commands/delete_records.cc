@@ -8,13 +8,12 @@
 #include "cli/cluster/partition_file.h"
 #include "cli/framework/command.h"
 #include "cli/framework/output.h"
-#include "cli/view/asking.h"
 #include "cli/view/group_state.h"
+#include "kafka/client/asking.h"
+#include "kafka/client/cluster.h"
 #include "kafka/client/retry_policy.h"
 #include "kafka/messages/delete_records_request.h"
 #include "kafka/messages/delete_records_response.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
 
 namespace penstock::cli {
 
@@ -59,33 +58,23 @@ using DeletionsByLeader = std::map<std::int32_t, kafka::DeleteRecordsRequest>;
 
 // Of the open ones. Those without a leader get their outcome here.
 Result<DeletionsByLeader> sort_by_leader(BlockingAdmin& admin, Deletions& deletions) {
-  kafka::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  auto& names = request.topics.emplace();
+  std::vector<std::string> names;
   for (const auto& [where, one] : deletions) {
-    if (one.is_open && (names.empty() || names.back().name != where.topic))
-      names.emplace_back().name = where.topic;
+    if (one.is_open) names.push_back(where.topic);
   }
-  TRY_ASSIGN(const auto cluster, admin.wait(admin->metadata(std::move(request))));
-  std::map<std::string, std::int16_t> errors;
-  std::map<TopicPartition, std::int32_t> leaders;
-  for (const auto& topic : cluster.topics) {
-    const std::string name = topic.name.value_or("");
-    errors[name] = topic.error_code;
-    for (const auto& one : topic.partitions) leaders[{name, one.partition_index}] = one.leader_id;
-  }
+  TRY_ASSIGN(const auto cluster, admin.wait(view::describe_topics(*admin, {std::move(names)})));
   DeletionsByLeader requests;
   for (auto& [where, one] : deletions) {
     if (!one.is_open) continue;
-    const auto leader = leaders.find(where);
-    if (const std::int16_t error = errors[where.topic]; error != 0) {
-      one.end(view::group_error_text(error), kafka::is_asked_again(error));
-    } else if (leader == leaders.end()) {
-      one.end("the partition does not exist");
-    } else if (leader->second < 0) {
-      one.end("the partition has no leader", true);
+    const auto leader = cluster.leader_of(where);
+    if (!leader) {
+      const std::int16_t error = kafka::to_wire(leader.error());
+      one.end(cluster.refused.contains(where.topic) ? view::group_error_text(error)
+              : kafka::is_asked_again(error)        ? "the partition has no leader"
+                                                    : "the partition does not exist",
+              kafka::is_asked_again(error));
     } else {
-      auto& topics = requests[leader->second].topics;
+      auto& topics = requests[leader->value()].topics;
       if (topics.empty() || topics.back().name != where.topic) topics.emplace_back().name = where.topic;
       topics.back().partitions.push_back({where.partition, one.before});
     }
@@ -111,6 +100,7 @@ Task<> delete_at_leader(kafka::AdminClient& admin, kafka::DeleteRecordsRequest r
       const auto asked = deletions.find({topic.name, one.partition_index});
       if (asked == deletions.end()) continue;
       asked->second.end(view::group_error_text(one.error_code), kafka::is_asked_again(one.error_code));
+      if (one.error_code != 0) admin.forget_leaders(topic.name);
       if (one.error_code != 0) continue;
       asked->second.is_done = true;
       asked->second.outcome = fmt::format("low_watermark: {}", one.low_watermark);

@@ -105,7 +105,7 @@ std::optional<base::Error> failure_of(const Result<kafka::UpdateFeaturesResponse
   if (!response) return response.error();
   for (const auto& result : response->results) {
     if (result.feature == name && result.error_code != 0)
-      return BlockingAdmin::refusal(result.error_code, result.error_message);
+      return kafka::response_error(result.error_code, result.error_message);
   }
   return std::nullopt;
 }

@@ -127,33 +127,19 @@ Task<Result<std::set<TopicPartition>>> find_partitions(kafka::AdminClient& admin
   co_return fail(Errc::kNotFound, "Could not match any topic-partitions with the specified filters");
 }
 
-// One partition that has no leader costs the others nothing: then each is asked about alone.
-Task<Result<Offsets>> find_offsets(kafka::AdminClient& admin, std::set<TopicPartition> partitions,
-                                   std::int64_t time) {
-  auto all = co_await view::log_offsets(admin, partitions, time);
-  if (all || all.error().code() != Errc::kConflict) co_return all;
-  Offsets offsets;
-  for (const TopicPartition& where : partitions) {
-    const auto one = co_await view::log_offsets(admin, {where}, time);
-    if (one) {
-      offsets.insert(one->begin(), one->end());
-    } else {
-      fmt::print(stderr, "Skip getting offsets for topic-partition {} due to error: {}\n", where.to_string(),
-                 one.error().what());
-    }
-  }
-  co_return offsets;
-}
-
 Task<Result<>> get_offsets(kafka::AdminClient& admin, OffsetsQuestion question) {
   auto partitions = co_await find_partitions(admin, question);
   if (!partitions) co_return fail(partitions.error());
-  const auto offsets = co_await find_offsets(admin, std::move(*partitions), question.time);
+  const auto offsets = co_await admin.list_offsets(std::move(*partitions), question.time);
   if (!offsets) co_return fail(offsets.error());
   std::map<std::string, std::string> lines;  // In the order of their names: t-10 before t-2.
   for (const auto& [where, offset] : *offsets) {
-    if (offset >= 0)
-      lines[where.to_string()] = fmt::format("{}:{}:{}\n", where.topic, where.partition, offset);
+    if (!offset) {
+      fmt::print(stderr, "Skip getting offsets for topic-partition {} due to error: {}\n", where.to_string(),
+                 view::group_error_text(kafka::to_wire(offset.error())));
+    } else if (*offset >= 0) {
+      lines[where.to_string()] = fmt::format("{}:{}:{}\n", where.topic, where.partition, *offset);
+    }
   }
   for (const auto& [where, line] : lines) write_output(line);
   co_return Result<>{};

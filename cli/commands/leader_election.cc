@@ -5,7 +5,6 @@
 #include "cli/client/admin_command.h"
 #include "cli/client/blocking_admin.h"
 #include "cli/client/client_config.h"
-#include "cli/client/client_error.h"
 #include "cli/client/tool_rules.h"
 #include "cli/cluster/partition_file.h"
 #include "cli/framework/command.h"
@@ -95,7 +94,7 @@ Result<Election> read_election(const Options& options) {
 Task<Result<>> elect(kafka::AdminClient& admin, Election election) {
   const auto response = co_await admin.ask_broker(kafka::kNoNode, std::move(election.request));
   if (!response) co_return fail(response.error());
-  if (response->error_code != 0) co_return fail(item_error(response->error_code, std::nullopt));
+  if (response->error_code != 0) co_return fail(kafka::response_error(response->error_code));
   std::vector<std::string> elected;
   std::vector<std::string> in_place;
   std::map<std::string, std::string> failed;
@@ -107,7 +106,7 @@ Task<Result<>> elect(kafka::AdminClient& admin, Election election) {
       } else if (one.error_code == kafka::to_wire(kafka::ErrorCode::kElectionNotNeeded)) {
         in_place.push_back(where);
       } else {
-        failed[where] = item_error(one.error_code, one.error_message).what();
+        failed[where] = kafka::response_error(one.error_code, one.error_message).what();
       }
     }
   }

@@ -6,16 +6,14 @@
 
 #include "base/text.h"
 #include "cli/client/admin_command.h"
-#include "cli/client/client_error.h"
 #include "cli/framework/command.h"
 #include "cli/framework/output.h"
 #include "cli/groups/reset_plan.h"
 #include "cli/topics/topic_admin.h"
+#include "kafka/client/cluster.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
-#include "kafka/messages/describe_log_dirs_request.h"
-#include "kafka/messages/describe_log_dirs_response.h"
 
 namespace penstock::cli {
 
@@ -40,21 +38,18 @@ struct LogDirsQuestion {
   std::set<std::string> topics;    // Empty: all.
 };
 
-json to_json(const kafka::DescribeLogDirsResponse::DescribeLogDirsResult& dir,
-             const std::set<std::string>& topics) {
+json to_json(const view::LogDir& dir, const std::set<std::string>& topics) {
   json partitions = json::array();
-  for (const auto& topic : dir.topics) {
-    if (!topics.empty() && !topics.contains(topic.name)) continue;
-    for (const auto& one : topic.partitions) {
-      partitions.push_back({{"partition", TopicPartition{topic.name, one.partition_index}.to_string()},
-                            {"size", one.partition_size},
-                            {"offsetLag", one.offset_lag},
-                            {"isFuture", one.is_future_key}});
-    }
+  for (const view::ReplicaSize& one : dir.replicas) {
+    if (!topics.empty() && !topics.contains(one.where.topic)) continue;
+    partitions.push_back({{"partition", one.where.to_string()},
+                          {"size", one.bytes},
+                          {"offsetLag", one.offset_lag},
+                          {"isFuture", one.is_future}});
   }
   json error;
-  if (dir.error_code != 0) error = kafka::error_name(static_cast<kafka::ErrorCode>(dir.error_code));
-  return {{"logDir", dir.log_dir}, {"error", std::move(error)}, {"partitions", std::move(partitions)}};
+  if (dir.error != kafka::ErrorCode::kNone) error = kafka::error_name(dir.error);
+  return {{"logDir", dir.path}, {"error", std::move(error)}, {"partitions", std::move(partitions)}};
 }
 
 Task<Result<>> describe_log_dirs(kafka::AdminClient& admin, LogDirsQuestion question) {
@@ -74,13 +69,9 @@ Task<Result<>> describe_log_dirs(kafka::AdminClient& admin, LogDirsQuestion ques
   print_out("Querying brokers for log directories information\n");
   json described = json::array();
   for (const std::int32_t id : brokers) {
-    kafka::DescribeLogDirsRequest request;
-    request.topics.reset();  // Null asks for all.
-    const auto response = co_await admin.describe_log_dirs(kafka::NodeId(id), std::move(request));
-    if (!response) co_return fail(response.error());
-    if (response->error_code != 0) co_return fail(item_error(response->error_code, std::nullopt));
+    CO_TRY_ASSIGN(const auto found, co_await view::describe_log_dirs(admin, id, std::nullopt));
     json dirs = json::array();
-    for (const auto& dir : response->results) dirs.push_back(to_json(dir, question.topics));
+    for (const auto& dir : found) dirs.push_back(to_json(dir, question.topics));
     described.push_back({{"broker", id}, {"logDirs", std::move(dirs)}});
   }
   print_out("Received log directory information from brokers {}\n", fmt::join(brokers, ","));

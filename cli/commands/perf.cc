@@ -13,7 +13,7 @@
 #include "cli/kube/names.h"
 #include "cli/perf/consumer.h"
 #include "cli/perf/producer.h"
-#include "cli/view/cluster.h"
+#include "kafka/client/cluster.h"
 
 namespace penstock::cli {
 

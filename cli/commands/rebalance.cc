@@ -14,7 +14,7 @@
 #include "cli/rebalance/managed.h"
 #include "cli/rebalance/preview.h"
 #include "cli/rebalance/standalone.h"
-#include "cli/view/asking.h"
+#include "kafka/client/asking.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
 #include "operator/admin/kafka_topic_admin.h"

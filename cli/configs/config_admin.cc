@@ -6,16 +6,14 @@
 
 #include <fmt/format.h>
 
-#include "cli/client/client_error.h"
 #include "cli/configs/user_configs.h"
 #include "cli/framework/output.h"
 #include "cli/topics/topic_admin.h"
-#include "cli/view/gap.h"
+#include "kafka/client/gap.h"
+#include "kafka/client/messages.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
-#include "kafka/messages/describe_configs_request.h"
-#include "kafka/messages/describe_configs_response.h"
 #include "kafka/messages/incremental_alter_configs_request.h"
 #include "kafka/messages/incremental_alter_configs_response.h"
 #include "kafka/messages/list_config_resources_request.h"
@@ -76,7 +74,7 @@ Task<Result<Names>> list_brokers(AdminClient& admin) {
 Task<Result<Names>> list_groups(AdminClient& admin, std::optional<std::string> wanted) {
   const auto groups = co_await admin.list_groups({});
   if (!groups) co_return fail(groups.error());
-  if (groups->error_code != 0) co_return fail(item_error(groups->error_code, std::nullopt));
+  if (groups->error_code != 0) co_return fail(kafka::response_error(groups->error_code));
   std::set<std::string> names;
   for (const auto& group : groups->groups) names.insert(group.group_id);
   CO_TRY_ASSIGN(const auto configured, co_await list_configured_groups(admin));
@@ -93,14 +91,9 @@ Task<Result<Names>> list_entities(AdminClient& admin, const ConfigRequest& reque
 
 Task<Result<std::vector<DescribedConfigs>>> describe_configs(AdminClient& admin, std::int8_t resource_type,
                                                              Names names, bool is_at_controller) {
-  kafka::DescribeConfigsRequest request;
-  request.include_synonyms = true;
-  for (std::string& name : names) {
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = resource_type;
-    resource.resource_name = std::move(name);
-    resource.configuration_keys.reset();
-  }
+  auto request = view::configs_request({.owner = static_cast<view::ConfigOwner>(resource_type),
+                                        .names = std::move(names),
+                                        .with_synonyms = true});
   auto response = co_await (is_at_controller ? admin.ask_broker(kafka::kNoNode, std::move(request))
                                              : admin.describe_configs(std::move(request)));
   if (!response) co_return fail(response.error());
@@ -126,7 +119,7 @@ Result<> print_configs(const ConfigRequest& request, DescribedConfigs& found) {
     print_out("{} configs for {} {} are:\n", request.shows_all ? "All" : "Dynamic", entity.singular(),
               output_name(name));
   }
-  if (found.error_code != 0) return fail(item_error(found.error_code, found.error_message));
+  if (found.error_code != 0) return fail(kafka::response_error(found.error_code, found.error_message));
   const std::int8_t source = name.empty() ? kSourceDefaultOfBrokers : entity.dynamic_source;
   std::ranges::sort(found.configs, {}, &Entry::name);
   for (const Entry& entry : found.configs) {
@@ -176,7 +169,7 @@ Task<Result<std::optional<std::vector<std::string>>>> list_configured_groups(Adm
   if (!listed) co_return fail(listed.error());
   if (listed->error_code == kafka::to_wire(kafka::ErrorCode::kClusterAuthorizationFailed))
     co_return std::nullopt;
-  if (listed->error_code != 0) co_return fail(item_error(listed->error_code, std::nullopt));
+  if (listed->error_code != 0) co_return fail(kafka::response_error(listed->error_code));
   Names names;
   for (auto& resource : listed->config_resources) {
     if (resource.resource_type == kResourceGroup) names.push_back(std::move(resource.resource_name));
@@ -199,7 +192,8 @@ Task<Result<>> alter_configs(AdminClient& admin, std::int8_t resource_type, Conf
                                          : admin.incremental_alter_configs(std::move(message)));
   if (!response) co_return fail(response.error());
   for (const auto& result : response->responses) {
-    if (result.error_code != 0) co_return fail(view::refusal(result.error_code, result.error_message));
+    if (result.error_code != 0)
+      co_return fail(kafka::response_error(result.error_code, result.error_message));
   }
   co_return Result<>{};
 }

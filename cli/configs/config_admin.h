@@ -23,7 +23,7 @@ aio::Task<base::Result<std::optional<std::vector<std::string>>>> list_configured
     kafka::AdminClient& admin);
 
 // Of the request only name, to_set, to_delete and is_at_controller count. Writes nothing. ERRORS: those of
-// view::refusal().
+// kafka::response_error().
 aio::Task<base::Result<>> alter_configs(kafka::AdminClient& admin, std::int8_t resource_type,
                                         ConfigRequest request);
 

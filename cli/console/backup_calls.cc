@@ -7,27 +7,18 @@
 
 #include "cli/console/backup_source.h"
 #include "cli/console/calls.h"
-#include "cli/view/asking.h"
+#include "kafka/client/asking.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
-#include "kafka/messages/metadata_request.h"
 
 namespace penstock::console {
 namespace {
 
-// These are bits of the authorized operations (KIP-430).
-constexpr std::int32_t kMayAlterCluster = 1 << 7;
-constexpr std::int32_t kMayDescribeCluster = 1 << 8;
-
 // A request that names the topics would make the broker log and count a refusal for each hidden one.
 aio::Task<base::Result<std::set<std::string>>> describable_topics(kafka::AdminClient& admin) {
-  kafka::MetadataRequest request;
-  request.topics.reset();
-  CO_TRY_ASSIGN(const auto response, co_await admin.metadata(std::move(request)));
+  CO_TRY_ASSIGN(const view::Cluster cluster, co_await view::describe_topics(admin, {}));
   std::set<std::string> names;
-  for (const auto& topic : response.topics) {
-    if (topic.name) names.insert(*topic.name);
-  }
+  for (const view::Topic& topic : cluster.topics) names.insert(topic.name);
   co_return names;
 }
 
@@ -62,7 +53,7 @@ Answer backups_call(const Call& call) {
   request.include_cluster_authorized_operations = true;
   const auto cluster = co_await view::ask(call.admin, view::kAnyBroker, request, view::kPatience);
   if (!cluster) co_return base::fail(cluster.error().context("Failed to check your permissions"));
-  if ((cluster->cluster_authorized_operations & kMayDescribeCluster) == 0)
+  if (!view::is_allowed(cluster->cluster_authorized_operations, view::Operation::kDescribe))
     co_return Json{{"authorized", false}};
   auto summary = co_await call.backups.read(cluster->cluster_id);
   // The source's error code is not about this user's request.
@@ -70,7 +61,7 @@ Answer backups_call(const Call& call) {
     co_return base::fail(base::Errc::kUnavailable,
                          "Failed to read the backups and restores: " + summary.error().what());
   // A user who may alter the cluster can create any ACL, so nothing is hidden from them.
-  if ((cluster->cluster_authorized_operations & kMayAlterCluster) == 0) {
+  if (!view::is_allowed(cluster->cluster_authorized_operations, view::Operation::kAlter)) {
     std::set<std::string> topics;
     if (!kube::list_at(*summary, "/restores").empty()) {
       CO_TRY_ASSIGN(topics, co_await describable_topics(call.admin));

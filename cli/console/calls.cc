@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "kafka/messages/metadata_request.h"
-
 namespace penstock::console {
 
 using base::Errc;
@@ -38,18 +36,6 @@ Result<std::int64_t> needed_number(const Json& values, const char* name, std::in
     if (number >= low && number <= high) return number;
   }
   return fail(Errc::kInvalidArgument, fmt::format("{} must be a number from {} to {}.", name, low, high));
-}
-
-aio::Task<Result<TopicMetadata>> metadata_of(kafka::AdminClient& admin, std::string topic) {
-  kafka::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  request.include_topic_authorized_operations = true;
-  request.topics->emplace_back().name = topic;
-  CO_TRY_ASSIGN(auto told, co_await admin.metadata(std::move(request)));
-  if (told.topics.size() != 1)
-    co_return fail(Errc::kCorrupt, "The broker returned no metadata for topic " + topic);
-  if (told.topics[0].error_code != 0) co_return fail(view::refusal(told.topics[0].error_code).context(topic));
-  co_return std::move(told.topics[0]);
 }
 
 }  // namespace penstock::console

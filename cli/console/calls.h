@@ -15,7 +15,6 @@
 #include "cli/console/record_schemas.h"
 #include "cli/console/watcher.h"
 #include "cli/view/json.h"
-#include "kafka/messages/metadata_response.h"
 
 namespace penstock::console {
 
@@ -48,15 +47,6 @@ base::Result<std::int64_t> needed_number(const Json& values, const char* name, s
                                          std::int64_t high);
 // Null when it is missing.
 const Json& value_in(const Json& values, const char* name);
-
-// These are bits of a topic's authorized operations (KIP-430).
-inline constexpr std::int32_t kMayReadTopic = 1 << 3;
-inline constexpr std::int32_t kMayWriteTopic = 1 << 4;
-inline constexpr std::int32_t kMayDescribeTopicConfigs = 1 << 10;
-
-// With what the user may do to it.
-using TopicMetadata = kafka::MetadataResponse::MetadataResponseTopic;
-aio::Task<base::Result<TopicMetadata>> metadata_of(kafka::AdminClient& admin, std::string topic);
 
 // cluster_calls.cc. Brokers and the health of partitions; with `withMap`, partitions one by one, and disks.
 Answer cluster_call(const Call& call);

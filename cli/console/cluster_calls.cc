@@ -33,10 +33,7 @@ aio::Task<> look_closer(kafka::AdminClient& admin, view::Cluster& cluster, bool 
   const auto own = [&cluster](const std::string& name) {
     return const_cast<view::Topic*>(cluster.topic(name));
   };
-  for (const view::Configs& one : configs) {
-    const view::Config* config = one.find("min.insync.replicas");
-    if (config != nullptr && config->value) own(one.name)->min_isr = std::atoi(config->value->c_str());
-  }
+  for (const view::Configs& one : configs) own(one.name)->min_isr = one.number("min.insync.replicas");
   if (!with_sizes) co_return;
   std::erase_if(names, [&](const std::string& name) {
     return std::ranges::none_of(own(name)->partitions, &view::Partition::is_moving);

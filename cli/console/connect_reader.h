@@ -16,8 +16,8 @@
 namespace penstock::console {
 
 struct StatusTopicCandidates {
-  std::vector<TopicMetadata> topics{};  // The likeliest come first.
-  std::size_t unchecked = 0;            // This many more have a matching name, but exceed the limit.
+  std::vector<view::Topic> topics{};  // The likeliest come first.
+  std::size_t unchecked = 0;          // This many more have a matching name, but exceed the limit.
 };
 
 struct StatusTopic {
@@ -36,7 +36,7 @@ class ConnectStatusReader {
   aio::Task<base::Result<StatusTopicCandidates>> find_candidates();
 
   // The metadata must include the authorized operations, and outlive the task.
-  aio::Task<StatusTopic> read(const TopicMetadata& metadata);
+  aio::Task<StatusTopic> read(const view::Topic& metadata);
 
  private:
   // The progress within one topic.
@@ -47,7 +47,7 @@ class ConnectStatusReader {
   };
 
   base::Result<> check_budget(const Progress& progress) const;
-  aio::Task<base::Result<>> read_partition(const TopicMetadata& metadata, std::size_t position,
+  aio::Task<base::Result<>> read_partition(const view::Topic& metadata, std::size_t position,
                                            Progress& progress);
 
   const Call& call_;

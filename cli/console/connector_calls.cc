@@ -49,10 +49,10 @@ Answer connectors_call(const Call& call) {
   ConnectStatusReader reader(call);
   CO_TRY_ASSIGN(const StatusTopicCandidates candidates, co_await reader.find_candidates());
   Json clusters = Json::array();
-  for (const TopicMetadata& metadata : candidates.topics) {
+  for (const view::Topic& metadata : candidates.topics) {
     const StatusTopic topic = co_await reader.read(metadata);
     if (topic.is_foreign) continue;
-    Json cluster = {{"topic", metadata.name.value_or("")},
+    Json cluster = {{"topic", metadata.name},
                     {"confirmed", topic.table.is_confirmed()},
                     {"connectors", connector_rows(topic)}};
     if (!topic.problem.empty()) cluster["problem"] = topic.problem;
@@ -70,7 +70,7 @@ Answer connector_trace_call(const Call& call) {
     task = static_cast<std::int32_t>(number);
   }
   ConnectStatusReader reader(call);
-  CO_TRY_ASSIGN(const TopicMetadata metadata, co_await metadata_of(call.admin, name));
+  CO_TRY_ASSIGN(const view::Topic metadata, co_await view::describe_topic(call.admin, name, true));
   const StatusTopic topic = co_await reader.read(metadata);
   if (!topic.problem.empty())
     co_return base::fail(base::Errc::kUnavailable, "Failed to read topic " + name + ". " + topic.problem);

@@ -39,9 +39,9 @@ constexpr RecordPart kValuePart{false, "value", "valueSchema"};
 using PartBytes = std::optional<std::string>;
 
 // The registry does not know the session's user, so the topic's ACLs must be checked before it is called.
-Task<Result<TopicMetadata>> writable_topic(const Call& call, std::string topic) {
-  CO_TRY_ASSIGN(TopicMetadata metadata, co_await metadata_of(call.admin, topic));
-  if ((metadata.topic_authorized_operations & kMayWriteTopic) == 0)
+Task<Result<view::Topic>> writable_topic(const Call& call, std::string topic) {
+  CO_TRY_ASSIGN(view::Topic metadata, co_await view::describe_topic(call.admin, topic, true));
+  if (!metadata.allows(view::Operation::kWrite))
     co_return fail(Errc::kPermissionDenied,
                    fmt::format("You are not authorized to write to topic {}.", topic));
   co_return std::move(metadata);
@@ -133,7 +133,7 @@ Task<Result<base::Bytes>> batch_of(const Call& call, PartBytes key, PartBytes va
   kafka::InitProducerIdRequest request;
   request.transactional_id.reset();
   CO_TRY_ASSIGN(const auto producer, co_await call.admin.ask_broker(kafka::kNoNode, request));
-  if (producer.error_code != 0) co_return fail(view::refusal(producer.error_code));
+  if (producer.error_code != 0) co_return fail(kafka::response_error(producer.error_code));
   kafka::RecordBatchBuilder batch({.producer_id = kafka::ProducerId(producer.producer_id),
                                    .producer_epoch = kafka::ProducerEpoch(producer.producer_epoch),
                                    .base_sequence = 0});
@@ -154,7 +154,7 @@ Result<std::int64_t> partition_of(const Call& call, const PartBytes& key, std::i
 
 Answer produce_schemas_call(const Call& call) {
   CO_TRY_ASSIGN(const std::string name, needed_text(call.values, "topic"));
-  CO_TRY_ASSIGN(const TopicMetadata metadata, co_await writable_topic(call, name));
+  CO_TRY_ASSIGN(const view::Topic metadata, co_await writable_topic(call, name));
   TopicSchemas schemas(call, name, metadata);
   Json json;
   for (const RecordPart part : {kKeyPart, kValuePart}) {
@@ -166,13 +166,13 @@ Answer produce_schemas_call(const Call& call) {
 
 Answer produce_call(const Call& call) {
   CO_TRY_ASSIGN(const std::string name, needed_text(call.values, "topic"));
-  CO_TRY_ASSIGN(const TopicMetadata metadata, co_await writable_topic(call, name));
+  CO_TRY_ASSIGN(const view::Topic metadata, co_await writable_topic(call, name));
   TopicSchemas schemas(call, name, metadata);
   CO_TRY_ASSIGN(PartBytes key, co_await bytes_of_part(call, schemas, kKeyPart));
   CO_TRY_ASSIGN(PartBytes value, co_await bytes_of_part(call, schemas, kValuePart));
   CO_TRY_ASSIGN(const auto index,
                 partition_of(call, key, static_cast<std::int32_t>(metadata.partitions.size())));
-  CO_TRY_ASSIGN(const Place place, place_of(name, metadata, index));
+  CO_TRY_ASSIGN(const kafka::NodeId leader, leader_of(metadata, static_cast<std::int32_t>(index)));
   const std::string warning = co_await raw_bytes_warning(call, schemas);
   if (!warning.empty()) co_return Json{{"error", warning}, {kNeedsConfirmation, true}};
   CO_TRY_ASSIGN(base::Bytes batch, co_await batch_of(call, std::move(key), std::move(value)));
@@ -181,18 +181,19 @@ Answer produce_call(const Call& call) {
   request.timeout_ms = kProduceTimeoutMs;
   auto& topic = request.topic_data.emplace_back();
   topic.name = name;
-  topic.topic_id = place.topic_id;
-  topic.partition_data.push_back({place.where.partition, kafka::RecordsRef::shared(std::move(batch))});
+  topic.topic_id = metadata.id;
+  topic.partition_data.push_back(
+      {static_cast<std::int32_t>(index), kafka::RecordsRef::shared(std::move(batch))});
   // This precedes the request, because a record may be written although no response arrives.
   log_user_action(fmt::format("User {} is producing a record to partition {} of topic {}",
                               view::text_of(call.session.user), index, view::text_of(name)));
-  const auto told = co_await call.admin.ask_broker(place.leader, std::move(request));
+  const auto told = co_await call.admin.ask_broker(leader, std::move(request));
   if (!told) co_return fail(told.error().context("The record may or may not have been written"));
   if (told->responses.empty() || told->responses[0].partition_responses.empty())
     co_return fail(Errc::kCorrupt, "The broker returned an empty Produce response.");
   const auto& result = told->responses[0].partition_responses[0];
   if (result.error_code == 0) co_return Json{{"partition", index}, {"offset", result.base_offset}};
-  const base::Error refused = view::refusal(result.error_code, result.error_message);
+  const base::Error refused = kafka::response_error(result.error_code, result.error_message);
   co_return fail(refused.code() == Errc::kUnavailable
                      ? refused.context("The record may or may not have been written")
                      : refused);

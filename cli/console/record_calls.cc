@@ -34,34 +34,35 @@ Result<RecordQuery> query_of(const Json& values) {
   return query;
 }
 
-Task<Result<Place>> requested_place(const Call& call) {
-  CO_TRY_ASSIGN(const std::string topic, needed_text(call.values, "topic"));
-  CO_TRY_ASSIGN(const TopicMetadata metadata, co_await metadata_of(call.admin, topic));
+Task<Result<view::TopicPartition>> requested_partition(const Call& call) {
+  CO_TRY_ASSIGN(const std::string name, needed_text(call.values, "topic"));
+  CO_TRY_ASSIGN(const view::Topic topic, co_await view::describe_topic(call.admin, name));
   CO_TRY_ASSIGN(const auto index,
-                needed_number(call.values, "partition", 0, std::ssize(metadata.partitions) - 1));
-  co_return place_of(topic, metadata, index);
+                needed_number(call.values, "partition", 0, std::ssize(topic.partitions) - 1));
+  CO_TRY(leader_of(topic, static_cast<std::int32_t>(index)));
+  co_return view::TopicPartition{name, static_cast<std::int32_t>(index)};
 }
 
 }  // namespace
 
 Answer records_call(const Call& call) {
   CO_TRY_ASSIGN(const RecordQuery query, query_of(call.values));
-  CO_TRY_ASSIGN(const Place place, co_await requested_place(call));
-  CO_TRY_ASSIGN(const Step step, co_await read_step(call, place, query));
-  co_return json_of(step, place.where.partition);
+  CO_TRY_ASSIGN(const auto where, co_await requested_partition(call));
+  CO_TRY_ASSIGN(const Step step, co_await read_step(call, where, query));
+  co_return json_of(step, where.partition);
 }
 
 Answer record_schema_call(const Call& call) {
   CO_TRY_ASSIGN(const auto offset, needed_number(call.values, "offset", 0, INT64_MAX - 1));
-  CO_TRY_ASSIGN(const Place place, co_await requested_place(call));
+  CO_TRY_ASSIGN(const auto where, co_await requested_partition(call));
   const RecordQuery query{.from = offset, .to = offset + 1};
-  CO_TRY_ASSIGN(const Step step, co_await read_step(call, place, query));
+  CO_TRY_ASSIGN(const Step step, co_await read_step(call, where, query));
   if (step.records.empty()) co_return fail(Errc::kNotFound, "The record no longer exists.");
   const bool is_key = value_in(call.values, "isKey") == true;
   const std::optional<Field>& field = is_key ? step.records[0].key : step.records[0].value;
   if (!field || !field->decoded) co_return fail(Errc::kNotFound, "The record has no schema.");
   if (!field->decoded->json) co_return fail(field->decoded->json.error());
-  decode::SharedSchema schema = call.schemas.files().find(place.where.topic, is_key);
+  decode::SharedSchema schema = call.schemas.files().find(where.topic, is_key);
   if (field->decoded->id) {
     CO_TRY_ASSIGN(schema, call.schemas.cached(*field->decoded->id));
   }

@@ -5,19 +5,12 @@
 
 #include "cli/console/calls.h"
 #include "cli/console/record_scan.h"
-#include "cli/view/group_state.h"
 
 namespace penstock::console {
 
-struct Place {
-  view::TopicPartition where;
-  base::Uuid topic_id;
-  kafka::NodeId leader;
-};
-
 // ERRORS: kUnavailable if the partition has no leader.
-base::Result<Place> place_of(const std::string& topic, const TopicMetadata& metadata, std::int64_t index);
+base::Result<kafka::NodeId> leader_of(const view::Topic& topic, std::int32_t partition);
 
-aio::Task<base::Result<Step>> read_step(const Call& call, Place place, RecordQuery query);
+aio::Task<base::Result<Step>> read_step(const Call& call, view::TopicPartition where, RecordQuery query);
 
 }  // namespace penstock::console

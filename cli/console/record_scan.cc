@@ -1,7 +1,6 @@
 #include "cli/console/record_scan.h"
 
 #include <algorithm>
-#include <set>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -9,8 +8,6 @@
 
 #include "base/base64.h"
 #include "base/json_string.h"
-#include "kafka/record.h"
-#include "kafka/record_batch.h"
 
 namespace penstock::console {
 
@@ -46,15 +43,15 @@ Bytes json_bytes(const std::optional<decode::DecodedField>& field) {
 class Scanner {
  public:
   Scanner(Fetched fetched, const RecordQuery& query)
-      : fetched_(std::move(fetched)),
+      : batches_(fetched.batches, std::move(fetched.aborted)),
+        last_stable_(fetched.last_stable),
         query_(query),
         text_(query.text.value_or(""), literal_in_any_case()),
         step_{.next = query.from} {}
 
   Result<Step> scan() {
-    kafka::BatchCursor batches(fetched_.batches);
     while (step_.next < query_.to && step_.bytes < kStepBytesMax && !is_full()) {
-      const auto batch = batches.next();
+      const auto batch = batches_.next();
       if (!batch && step_.next == query_.from)
         return base::fail(
             batch.error().context(fmt::format("Failed to read the record batch at offset {}", step_.next)));
@@ -71,25 +68,15 @@ class Scanner {
   }
 
   Result<> read_batch(const kafka::RecordBatchView& batch) {
-    auto& aborted = fetched_.aborted;
-    for (; !aborted.empty() && aborted.begin()->first <= batch.last_offset().value();
-         aborted.erase(aborted.begin()))
-      aborting_.insert(aborted.begin()->second);
-    TRY_ASSIGN(const base::ByteSpan bytes, batch.records(decompressor_, kBatchBytesMax));
-    kafka::RecordCursor cursor(batch, bytes);
-    for (kafka::Record record; cursor.next(record);) {
+    const auto visit = [&](const kafka::Record& record) {
       const std::int64_t offset = record.offset.value();
-      if (batch.is_control()) {
-        if (kafka::control_type(record) == kafka::ControlType::kAbort)
-          aborting_.erase(batch.producer_id().value());
-      } else if (offset >= query_.from && offset < query_.to) {
-        look_at(batch, record);
-        step_.next = offset + 1;
-        if (is_full()) return {};
-      }
-    }
-    if (cursor.failed()) return base::fail(base::Errc::kCorrupt, cursor.failure());
-    step_.next = std::max(step_.next, batch.next_offset().value());
+      if (batch.is_control() || offset < query_.from || offset >= query_.to) return true;
+      look_at(batch, record);
+      step_.next = offset + 1;
+      return !is_full();
+    };
+    TRY_ASSIGN(const bool is_complete, kafka::visit_records(batch, decompressor_, kBatchBytesMax, visit));
+    if (is_complete) step_.next = std::max(step_.next, batch.next_offset().value());
     return {};
   }
 
@@ -115,9 +102,8 @@ class Scanner {
     decoded.value = decode_part(record, false);
     if (!has_text(record, decoded) || !has_field(record, decoded)) return count_undecoded(decoded);
     Found found = found_of(record, std::move(decoded));
-    if (batch.is_transactional() && found.offset >= fetched_.last_stable) found.transaction = "pending";
-    if (batch.is_transactional() && aborting_.contains(batch.producer_id().value()))
-      found.transaction = "aborted";
+    if (batch.is_transactional() && found.offset >= last_stable_) found.transaction = "pending";
+    if (batches_.is_aborted()) found.transaction = "aborted";
     keep(std::move(found));
   }
 
@@ -202,11 +188,11 @@ class Scanner {
     return found;
   }
 
-  Fetched fetched_;
+  kafka::CommittedCursor batches_;
+  const std::int64_t last_stable_;
   const RecordQuery& query_;
   const RE2 text_;
   kafka::Decompressor decompressor_;
-  std::set<std::int64_t> aborting_;  // Producers whose records, up to their next marker, do not count.
   Step step_;
   std::size_t decoded_bytes_ = 0;
 };

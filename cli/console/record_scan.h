@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,6 +18,7 @@
 #include "base/error.h"
 #include "cli/console/field_filter.h"
 #include "cli/decode/field_decoder.h"
+#include "kafka/client/committed_cursor.h"
 
 namespace penstock::console {
 
@@ -38,8 +38,7 @@ struct RecordQuery {
 
 struct Fetched {
   base::ByteSpan batches;
-  std::multimap<std::int64_t, std::int64_t>
-      aborted{};  // Producer ids by the first offsets of their transactions.
+  kafka::AbortedTransactions aborted{};
   std::int64_t last_stable = INT64_MAX;
 };
 

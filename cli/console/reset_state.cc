@@ -37,9 +37,9 @@ aio::Task<Result<view::CommittedOffsets>> read_stable_offsets(kafka::AdminClient
   if (!replies) co_return fail(replies.error().context(kFailure));
   if (replies->size() != 1) co_return fail(Errc::kCorrupt, "The coordinator returned no offsets.");
   auto& reply = replies->front();
-  if (reply.error_code != 0) co_return fail(view::refusal(reply.error_code).context(kFailure));
+  if (reply.error_code != 0) co_return fail(kafka::response_error(reply.error_code).context(kFailure));
   if (!reply.partition_errors.empty())
-    co_return fail(view::refusal(*reply.partition_errors.begin()).context(kFailure));
+    co_return fail(kafka::response_error(*reply.partition_errors.begin()).context(kFailure));
   co_return std::move(reply.value);
 }
 

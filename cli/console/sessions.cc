@@ -5,11 +5,10 @@
 #include "base/aio/sleep.h"
 #include "cli/client/client_config.h"
 #include "cli/client/detour.h"
-#include "cli/view/asking.h"
+#include "kafka/client/asking.h"
+#include "kafka/client/cluster.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
 
 namespace penstock::console {
 
@@ -55,13 +54,12 @@ void Session::forget_old_look(base::MonoTime now) {
 }
 
 Task<bool> Session::may_describe(base::MonoTime now) {
-  constexpr std::int32_t kDescribe = 1 << 8;  // Among authorized operations (KIP-430).
   if (may_describe_ && now < asks_again_at_) co_return *may_describe_;
   asks_again_at_ = now + base::seconds(10);
   kafka::DescribeClusterRequest request;
   request.include_cluster_authorized_operations = true;
   const auto told = co_await view::ask(admin, view::kAnyBroker, request, view::kPatience);
-  if (told) may_describe_ = (told->cluster_authorized_operations & kDescribe) != 0;
+  if (told) may_describe_ = view::is_allowed(told->cluster_authorized_operations, view::Operation::kDescribe);
   // Else who has lost their password would see the plots for hours, and be refused by brokers each second.
   if (!told && told.error().code() == Errc::kPermissionDenied && has_own_login) is_refused = true;
   // Where nobody logs in and no broker has ever answered, nothing is known that could be kept from anybody.
@@ -106,9 +104,7 @@ Task<base::Result<std::shared_ptr<Session>>> Sessions::open(kafka::SaslLogin log
   cli::AdminOptions options = options_;
   options.security.login = std::move(login);
   const auto session = std::make_shared<Session>(reactor_, sockets_, random_, options);
-  kafka::MetadataRequest request;
-  request.topics.emplace();
-  const auto answer = co_await session->admin.metadata(std::move(request));
+  const auto answer = co_await view::describe_topics(session->admin, {std::vector<std::string>()});
   if (answer) co_return session;
   co_await end(session);
   co_return fail(answer.error());

@@ -56,14 +56,14 @@ Answer topic_sizes_call(const Call& call) {
 
 Answer topic_call(const Call& call) {
   CO_TRY_ASSIGN(const std::string name, needed_text(call.values, "name"));
-  CO_TRY_ASSIGN(const TopicMetadata metadata, co_await metadata_of(call.admin, name));
-  const bool with_min_isr = (metadata.topic_authorized_operations & kMayDescribeTopicConfigs) != 0;
+  CO_TRY_ASSIGN(const view::Topic metadata, co_await view::describe_topic(call.admin, name, true));
+  const bool with_min_isr = metadata.allows(view::Operation::kDescribeConfigs);
   CO_TRY_ASSIGN(const auto cluster,
                 co_await view::read_cluster(call.admin, all_about({name}, call.may_describe, with_min_isr)));
   if (cluster.topics.empty()) co_return fail(Errc::kNotFound, "Topic " + name + " does not exist.");
   Json json = view::json_of(cluster.topics[0]);
   json["gaps"] = view::json_of(cluster.gaps);
-  json["mayWrite"] = (metadata.topic_authorized_operations & kMayWriteTopic) != 0 && !metadata.is_internal;
+  json["mayWrite"] = metadata.allows(view::Operation::kWrite) && !metadata.is_internal;
   if (const auto traffic = call.watcher.history().traffic_of(name)) {
     json["bytesIn"] = traffic->bytes_in;
     json["bytesOut"] = traffic->bytes_out;
@@ -74,12 +74,8 @@ Answer topic_call(const Call& call) {
 Answer offsets_call(const Call& call) {
   CO_TRY_ASSIGN(const std::string topic, needed_text(call.values, "topic"));
   CO_TRY_ASSIGN(const std::int64_t timestamp, needed_number(call.values, "timestamp", 0, INT64_MAX));
-  CO_TRY_ASSIGN(const TopicMetadata metadata, co_await metadata_of(call.admin, topic));
-  std::set<view::TopicPartition> led;
-  for (const auto& partition : metadata.partitions) {
-    if (partition.leader_id >= 0) led.insert({topic, partition.partition_index});
-  }
-  CO_TRY_ASSIGN(const auto found, co_await view::log_offsets(call.admin, std::move(led), timestamp));
+  CO_TRY_ASSIGN(const view::Topic metadata, co_await view::describe_topic(call.admin, topic, true));
+  CO_TRY_ASSIGN(const auto found, co_await view::log_offsets(call.admin, metadata.online(), timestamp));
   Json json;
   Json& offsets = json["offsets"] = Json::object();
   for (const auto& [where, offset] : found) {

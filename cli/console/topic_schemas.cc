@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cli/console/record_fetch.h"
+#include "cli/view/group_state.h"
 
 namespace penstock::console {
 
@@ -102,11 +103,8 @@ Task<Result<std::optional<WriteSchema>>> TopicSchemas::find_in_recent_records(bo
 
 Task<Result<std::vector<Found>>> TopicSchemas::read_recent_records() {
   std::vector<Found> records;
-  if ((metadata_.topic_authorized_operations & kMayReadTopic) == 0) co_return records;
-  std::set<view::TopicPartition> online;
-  for (const auto& partition : metadata_.partitions) {
-    if (partition.leader_id >= 0) online.insert({topic_, partition.partition_index});
-  }
+  if (!metadata_.allows(view::Operation::kRead)) co_return records;
+  const std::set<view::TopicPartition> online = metadata_.online();
   CO_TRY_ASSIGN(auto starts, co_await view::log_offsets(call_.admin, online, kafka::kEarliestTimestamp));
   CO_TRY_ASSIGN(const auto ends, co_await view::log_offsets(call_.admin, online, kafka::kLatestTimestamp));
   int partitions = 0;
@@ -114,8 +112,7 @@ Task<Result<std::vector<Found>>> TopicSchemas::read_recent_records() {
     const RecordQuery query{
         .from = std::max(starts[where], end - kRecentOffsets), .to = end, .limit = kRecentOffsets};
     if (query.from >= query.to) continue;
-    CO_TRY_ASSIGN(const Place place, place_of(topic_, metadata_, where.partition));
-    CO_TRY_ASSIGN(const Step step, co_await read_step(call_, place, query));
+    CO_TRY_ASSIGN(const Step step, co_await read_step(call_, where, query));
     for (const Found& record : step.records)
       records.insert(std::ranges::lower_bound(records, record.timestamp, std::greater(), &Found::timestamp),
                      record);

@@ -21,7 +21,7 @@ namespace penstock::console {
 
 class TopicSchemas {
  public:
-  TopicSchemas(const Call& call, std::string topic, const TopicMetadata& metadata)
+  TopicSchemas(const Call& call, std::string topic, const view::Topic& metadata)
       : call_(call), topic_(std::move(topic)), metadata_(metadata) {}
 
   // Returns nothing if there is no schema. An error means that there may be one, which cannot be used.
@@ -37,7 +37,7 @@ class TopicSchemas {
 
   const Call& call_;
   const std::string topic_;
-  const TopicMetadata& metadata_;
+  const view::Topic& metadata_;
   bool has_read_ = false;
   base::Result<std::vector<Found>> recent_;
 };

@@ -4,7 +4,7 @@
 
 #include "base/aio/sleep.h"
 #include "base/net/http_client.h"
-#include "cli/view/asking.h"
+#include "kafka/client/asking.h"
 #include "operator/resources/cluster/security.h"
 #include "operator/resources/desired/desired.h"
 

@@ -14,7 +14,7 @@
 #include "base/aio/cancel.h"
 #include "cli/console/history.h"
 #include "cli/console/sessions.h"
-#include "cli/view/cluster.h"
+#include "kafka/client/cluster.h"
 
 namespace penstock::console {
 

@@ -1,12 +1,9 @@
 #include "cli/consumer/batch_reader.h"
 
 #include <algorithm>
-#include <set>
 #include <span>
 
 #include <fmt/format.h>
-
-#include "kafka/record_batch.h"
 
 namespace penstock::consumer {
 namespace {
@@ -24,13 +21,7 @@ base::Result<bool> visit_records(const kafka::RecordBatchView& batch, const Sett
                                  kafka::Decompressor& decompressor, const Visit& visit) {
   if (settings.checks_crcs && !batch.is_crc_valid())
     return base::fail(base::Errc::kCorrupt, "the batch failed its CRC check");
-  TRY_ASSIGN(const base::ByteSpan bytes, batch.records(decompressor, kDecompressedBytesMax));
-  kafka::RecordCursor cursor(batch, bytes);
-  for (kafka::Record record; cursor.next(record);) {
-    if (!visit(record)) return false;
-  }
-  if (cursor.failed()) return base::fail(base::Errc::kCorrupt, cursor.failure());
-  return true;
+  return kafka::visit_records(batch, decompressor, kDecompressedBytesMax, visit);
 }
 
 ConsumedRecord consumed(const FetchedBatches& fetched, const kafka::RecordBatchView& batch,
@@ -74,27 +65,19 @@ class Acknowledger {
 
 }  // namespace
 
-ReadResult read_from(const FetchedBatches& fetched, Position from, AbortedTransactions aborted,
+ReadResult read_from(const FetchedBatches& fetched, Position from, kafka::AbortedTransactions aborted,
                      const Settings& settings, RecordSink& sink) {
   Position position = from;
   kafka::Decompressor decompressor;
-  std::set<std::int64_t> aborting_producers;
-  kafka::BatchCursor batches(fetched.bytes);
+  kafka::CommittedCursor batches(fetched.bytes, std::move(aborted));
   while (true) {
     const auto next = batches.next();
     if (!next) return {position, unreadable(fetched, position.offset, next.error())};
     if (!*next) return {position};
     const kafka::RecordBatchView& batch = **next;
-    const std::int64_t producer = batch.producer_id().value();
-    for (; !aborted.empty() && aborted.begin()->first <= batch.last_offset().value();
-         aborted.erase(aborted.begin()))
-      aborting_producers.insert(aborted.begin()->second);
-    const bool is_aborted = batch.is_transactional() && aborting_producers.contains(producer);
     base::Result<> written;
     const auto is_read = visit_records(batch, settings, decompressor, [&](const kafka::Record& record) {
-      if (batch.is_control() && kafka::control_type(record) == kafka::ControlType::kAbort)
-        aborting_producers.erase(producer);
-      if (batch.is_control() || is_aborted || record.offset.value() < position.offset) return true;
+      if (batch.is_control() || batches.is_aborted() || record.offset.value() < position.offset) return true;
       if (!sink.wants_records()) return false;
       written = sink.write(consumed(fetched, batch, record));
       if (!written) return false;

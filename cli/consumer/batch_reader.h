@@ -7,7 +7,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -16,6 +15,7 @@
 #include "base/error.h"
 #include "cli/consumer/record_sink.h"
 #include "cli/consumer/settings.h"
+#include "kafka/client/committed_cursor.h"
 
 namespace penstock::consumer {
 
@@ -35,11 +35,8 @@ struct ReadResult {
   std::optional<base::Error> error{};
 };
 
-// Maps the first offset of each aborted transaction to its producer ID.
-using AbortedTransactions = std::multimap<std::int64_t, std::int64_t>;
-
 // Skips the records before `from`, control batches and the batches of aborted transactions.
-ReadResult read_from(const FetchedBatches& fetched, Position from, AbortedTransactions aborted,
+ReadResult read_from(const FetchedBatches& fetched, Position from, kafka::AbortedTransactions aborted,
                      const Settings& settings, RecordSink& sink);
 
 struct AcquiredRange {

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "cli/consumer/broker_error.h"
+#include "kafka/client/messages.h"
 
 namespace penstock::consumer {
 
@@ -195,10 +196,8 @@ aio::Task<> GroupConsumer::write_records(const PartitionKey& key, Partition& par
                                          const PartitionData& data) {
   const std::optional<std::string> topic = session_.metadata().topic_name(key.topic_id);
   if (!topic || !partition.position || !data.records || data.records->size() == 0) co_return;
-  AbortedTransactions aborted;
-  if (settings_.is_read_committed && data.aborted_transactions) {
-    for (const auto& one : *data.aborted_transactions) aborted.emplace(one.first_offset, one.producer_id);
-  }
+  kafka::AbortedTransactions aborted;
+  if (settings_.is_read_committed) aborted = view::to_batches(data).aborted;
   const Position from = *partition.position;
   const auto write = [&]() -> base::Result<ReadResult> {
     ReadResult read =

@@ -6,8 +6,6 @@
 #include <fmt/format.h>
 
 #include "cli/consumer/broker_error.h"
-#include "kafka/messages/list_offsets_request.h"
-#include "kafka/messages/list_offsets_response.h"
 #include "kafka/messages/offset_commit_request.h"
 #include "kafka/messages/offset_commit_response.h"
 #include "kafka/messages/offset_fetch_request.h"
@@ -48,22 +46,18 @@ base::Result<bool> check_lookup(std::int16_t error_code, const std::string& topi
 
 aio::Task<base::Result<Positions>> list_offsets_at(GroupSession& session, const Settings& settings,
                                                    PartitionSet partitions, std::int64_t timestamp) {
-  NamedTopics names(session.metadata());
-  kafka::ListOffsetsRequest request;
-  request.isolation_level = settings.is_read_committed ? 1 : 0;
-  request.timeout_ms = static_cast<std::int32_t>(GroupSession::kCloseTimeout / base::milliseconds(1));
+  std::map<view::TopicPartition, PartitionKey> keys;
+  std::set<view::TopicPartition> named;
   for (const PartitionKey& key : partitions) {
-    if (auto* topic = names.entry(request.topics, key))
-      topic->partitions.push_back({.partition_index = key.partition, .timestamp = timestamp});
+    if (const auto name = session.metadata().topic_name(key.topic_id))
+      keys[*named.insert({*name, key.partition}).first] = key;
   }
+  CO_TRY_ASSIGN(const auto listed, co_await session.admin().list_offsets(std::move(named), timestamp,
+                                                                         settings.is_read_committed));
   Positions found;
-  if (request.topics.empty()) co_return found;
-  CO_TRY_ASSIGN(const auto response, co_await session.admin().list_offsets(std::move(request)));
-  for (const auto& topic : response.topics) {
-    for (const auto& one : topic.partitions) {
-      CO_TRY_ASSIGN(const bool is_found, check_lookup(one.error_code, topic.name, one.partition_index));
-      if (is_found) found[names.key(topic.name, one.partition_index)] = {one.offset};
-    }
+  for (const auto& [where, offset] : listed) {
+    if (offset) found[keys.at(where)] = {*offset};
+    if (!offset) CO_TRY(check_lookup(kafka::to_wire(offset.error()), where.topic, where.partition));
   }
   co_return found;
 }

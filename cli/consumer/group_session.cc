@@ -9,8 +9,6 @@
 #include "kafka/messages/consumer_group_heartbeat_response.h"
 #include "kafka/messages/find_coordinator_request.h"
 #include "kafka/messages/find_coordinator_response.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
 #include "kafka/messages/share_group_heartbeat_request.h"
 #include "kafka/messages/share_group_heartbeat_response.h"
 
@@ -146,7 +144,7 @@ aio::Task<> GroupSession::keep_metadata() {
   while (!is_stopping_ && !failure_) {
     const std::vector<std::string> before = metadata_.subscription();
     const bool was_loaded = metadata_.is_loaded();
-    const auto response = co_await admin_.metadata(metadata_.request());
+    const auto response = co_await view::describe_topics(admin_, metadata_.query());
     const base::Result<> applied = response ? metadata_.apply(*response) : base::fail(response.error());
     if (!applied) report(applied.error());
     if (metadata_.is_loaded() != was_loaded || metadata_.subscription() != before) heartbeat_wakeup_.notify();

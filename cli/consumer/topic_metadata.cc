@@ -3,46 +3,35 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "cli/consumer/broker_error.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
-
 namespace penstock::consumer {
 
-kafka::MetadataRequest TopicMetadata::request() const {
-  kafka::MetadataRequest request;
-  request.allow_auto_topic_creation = settings_.creates_topic && !settings_.is_pattern;
-  if (settings_.is_pattern) {
-    request.topics.reset();
-  } else {
-    request.topics->emplace_back().name = settings_.topic;
-  }
-  return request;
+view::TopicQuery TopicMetadata::query() const {
+  if (settings_.is_pattern) return {};
+  return {.names = std::vector{settings_.topic}, .creates_topics = settings_.creates_topic};
 }
 
-base::Result<> TopicMetadata::apply(const kafka::MetadataResponse& response) {
+base::Result<> TopicMetadata::apply(const view::Cluster& cluster) {
   const RE2 pattern(settings_.is_pattern ? settings_.topic : ".*", RE2::Quiet);
   if (!pattern.ok()) {
     return base::fail(base::Errc::kInvalidArgument,
                       fmt::format("Invalid regular expression '{}': {}", settings_.topic, pattern.error()));
   }
   topics_.clear();
-  for (const auto& topic : response.topics) {
-    const std::string name = topic.name.value_or("");
-    if (!RE2::FullMatch(name, pattern)) continue;
+  for (const auto& [name, code] : cluster.refused) {
+    if (RE2::FullMatch(name, pattern) && !kafka::is_retriable(code))
+      return base::fail(kafka::response_error(code).context("Failed to describe topic " + name));
+  }
+  for (const view::Topic& topic : cluster.topics) {
+    if (!RE2::FullMatch(topic.name, pattern)) continue;
     if (settings_.is_pattern && settings_.excludes_internal_topics && topic.is_internal) continue;
-    if (topic.error_code != 0) {
-      const base::Error error = broker_error(topic.error_code);
-      if (error.code() == base::Errc::kUnavailable) continue;
-      return base::fail(error.context(fmt::format("Failed to describe topic {}", name)));
-    }
-    Topic& known = topics_[topic.topic_id] = {name};
-    for (const auto& partition : topic.partitions)
-      known.leaders[partition.partition_index] = {partition.leader_id, partition.leader_epoch};
+    Topic& known = topics_[topic.id] = {topic.name};
+    for (const view::Partition& one : topic.partitions)
+      known.leaders[one.index] = {one.leader.value_or(-1), one.leader_epoch};
   }
   brokers_.clear();
-  for (const auto& broker : response.brokers)
-    brokers_[broker.node_id] = {broker.host, static_cast<std::uint16_t>(broker.port)};
+  for (const view::Broker& broker : cluster.brokers) {
+    if (!broker.is_fenced) brokers_[broker.id] = {broker.host, static_cast<std::uint16_t>(broker.port)};
+  }
   is_loaded_ = true;
   return {};
 }

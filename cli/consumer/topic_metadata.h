@@ -13,12 +13,8 @@
 #include "base/error.h"
 #include "cli/consumer/partition_key.h"
 #include "cli/consumer/settings.h"
+#include "kafka/client/cluster.h"
 #include "kafka/client/endpoint.h"
-
-namespace penstock::kafka {
-struct MetadataRequest;
-struct MetadataResponse;
-}  // namespace penstock::kafka
 
 namespace penstock::consumer {
 
@@ -31,9 +27,9 @@ class TopicMetadata {
 
   explicit TopicMetadata(const Settings& settings) : settings_(settings) {}
 
-  kafka::MetadataRequest request() const;
+  view::TopicQuery query() const;
   // ERRORS: the topic's name or pattern is invalid, or the topic is not authorized.
-  base::Result<> apply(const kafka::MetadataResponse& response);
+  base::Result<> apply(const view::Cluster& cluster);
 
   bool is_loaded() const { return is_loaded_; }
   bool has_topics() const { return !topics_.empty(); }

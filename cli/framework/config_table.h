@@ -7,7 +7,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "cli/view/configs.h"
+#include "kafka/client/configs.h"
 
 namespace penstock::cli {
 

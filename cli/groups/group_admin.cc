@@ -10,8 +10,8 @@
 #include "cli/groups/share_admin.h"
 #include "cli/groups/streams_admin.h"
 #include "cli/groups/tool_table.h"
-#include "cli/view/gap.h"
 #include "cli/view/group_state.h"
+#include "kafka/client/gap.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/delete_groups_request.h"
 #include "kafka/messages/delete_groups_response.h"
@@ -240,7 +240,7 @@ Task<Result<>> delete_group(AdminClient& admin, std::string group) {
   if (code == 0) co_return Result<>{};
   std::string text = response.results.empty() ? "" : response.results[0].error_message.value_or("");
   if (text.empty()) text = view::group_error_text(code);
-  co_return fail(view::refusal(code, java_exception_prefix(code) + text));
+  co_return fail(kafka::response_error(code, java_exception_prefix(code) + text));
 }
 
 Task<Result<std::vector<std::string>>> groups_of(AdminClient& admin, GroupRequest request) {

@@ -24,7 +24,7 @@ aio::Task<base::Result<int>> execute(kafka::AdminClient& admin, GroupRequest req
 aio::Task<base::Result<>> describe_groups(kafka::AdminClient& admin, GroupRequest request);
 aio::Task<base::Result<int>> reset_offsets(kafka::AdminClient& admin, GroupRequest request, ResetPlan plan);
 
-// The steps of these, for one group. ERRORS of delete_group(): those of view::refusal().
+// The steps of these, for one group. ERRORS of delete_group(): those of kafka::response_error().
 aio::Task<base::Result<>> delete_group(kafka::AdminClient& admin, std::string group);
 // Where a reset takes it; `planned` is what --from-file has for it.
 aio::Task<base::Result<Offsets>> new_offsets(kafka::AdminClient& admin, std::string group,

@@ -6,7 +6,7 @@
 
 #include "cli/framework/output.h"
 #include "cli/groups/tool_table.h"
-#include "cli/view/gap.h"
+#include "kafka/client/gap.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/alter_share_group_offsets_request.h"
 #include "kafka/messages/alter_share_group_offsets_response.h"

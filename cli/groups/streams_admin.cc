@@ -9,7 +9,7 @@
 #include "cli/framework/output.h"
 #include "cli/groups/tool_table.h"
 #include "cli/groups/topology_text.h"
-#include "cli/view/gap.h"
+#include "kafka/client/gap.h"
 #include "kafka/messages/delete_topics_request.h"
 #include "kafka/messages/delete_topics_response.h"
 #include "kafka/messages/streams_group_describe_request.h"
@@ -133,7 +133,7 @@ Task<Result<bool>> print_streams_topology(AdminClient& admin, std::string group)
   if (response.groups.size() != 1)
     co_return fail(Errc::kCorrupt, "the coordinator returned no result for group " + group);
   const auto& found = response.groups.front();
-  if (found.error_code != 0) co_return fail(view::refusal(found.error_code, found.error_message));
+  if (found.error_code != 0) co_return fail(kafka::response_error(found.error_code, found.error_message));
   if (found.topology_description) {
     print_out("{}\n", topology_text(*found.topology_description));
   } else if (found.topology_description_status == kTopologyNotStored) {
@@ -239,8 +239,9 @@ Task<std::vector<std::pair<std::string, base::Error>>> delete_internal_topics(
   for (const auto& result : response->responses) {
     if (result.error_code == 0) continue;
     const std::string message = result.error_message.value_or(view::group_error_text(result.error_code));
-    failed.emplace_back(result.name.value_or(""),
-                        view::refusal(result.error_code, java_exception_prefix(result.error_code) + message));
+    failed.emplace_back(
+        result.name.value_or(""),
+        kafka::response_error(result.error_code, java_exception_prefix(result.error_code) + message));
   }
   co_return failed;
 }

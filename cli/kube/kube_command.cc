@@ -7,7 +7,7 @@
 #include "cli/client/session.h"
 #include "cli/framework/words.h"
 #include "cli/kube/tunnel.h"
-#include "cli/view/asking.h"
+#include "kafka/client/asking.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
 

@@ -9,9 +9,9 @@
 #include "cli/framework/command.h"
 #include "cli/framework/words.h"
 #include "cli/kube/tunnel.h"
-#include "cli/view/cluster.h"
 #include "cli/view/groups.h"
 #include "cli/view/users.h"
+#include "kafka/client/cluster.h"
 #include "operator/kube/http_client.h"
 
 namespace penstock::cli {

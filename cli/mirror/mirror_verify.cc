@@ -11,48 +11,16 @@
 #include "cli/framework/words.h"
 #include "cli/mirror/mirror_options.h"
 #include "cli/mirror/mirror_status.h"
+#include "kafka/client/cluster.h"
+#include "kafka/client/configs.h"
+#include "kafka/client/partition_reader.h"
 #include "kafka/login/tool_security.h"
-#include "kafka/messages/describe_configs_request.h"
-#include "kafka/messages/describe_configs_response.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
 #include "kafka/mirror/partition_comparison.h"
-#include "kafka/mirror/partition_reader.h"
 #include "kafka/mirror/source_settings.h"
 
 namespace penstock::cli {
 
 namespace {
-
-aio::Task<base::Result<bool>> is_compacted_topic(kafka::AdminClient& admin, std::string topic) {
-  kafka::DescribeConfigsRequest request;
-  request.resources.push_back({.resource_type = kafka::kResourceTopic,
-                               .resource_name = std::move(topic),
-                               .configuration_keys = {{"cleanup.policy"}}});
-  CO_TRY_ASSIGN(const auto response, co_await admin.describe_configs(std::move(request)));
-  if (response.results.empty())
-    co_return base::fail(base::Errc::kCorrupt, "the DescribeConfigs response is empty");
-  CO_TRY(mirror::check_error_code(response.results.front().error_code));
-  co_return std::ranges::any_of(response.results.front().configs, [](const auto& config) {
-    return config.value.value_or("").contains("compact");
-  });
-}
-
-aio::Task<base::Result<kafka::MetadataResponse>> describe_one_topic(kafka::AdminClient& admin,
-                                                                    std::optional<std::string> topic) {
-  kafka::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  if (topic) request.topics->emplace_back().name = *topic;
-  return admin.metadata(std::move(request));
-}
-
-aio::Task<base::Result<std::size_t>> count_topic_partitions(kafka::AdminClient& admin, std::string topic) {
-  CO_TRY_ASSIGN(const auto described, co_await describe_one_topic(admin, std::move(topic)));
-  if (!described.topics.empty()) CO_TRY(mirror::check_error_code(described.topics.front().error_code));
-  if (described.topics.empty() || described.topics.front().partitions.empty())
-    co_return base::fail(base::Errc::kUnavailable, "the Metadata response has no partitions");
-  co_return described.topics.front().partitions.size();
-}
 
 const char* comparison_result(const mirror::Comparison& found) {
   if (found.difference) return "Different";
@@ -77,18 +45,22 @@ aio::Task<base::Result<mirror::Comparison>> compare_topic(kafka::AdminClient& so
                                                           kafka::AdminClient& local, const std::string& name,
                                                           const mirror::TopicState& state,
                                                           std::int64_t last) {
-  CO_TRY_ASSIGN(const bool is_compacted, co_await is_compacted_topic(local, name));
-  CO_TRY_ASSIGN(const std::size_t local_partitions, co_await count_topic_partitions(local, name));
-  CO_TRY_ASSIGN(const std::size_t source_partitions, co_await count_topic_partitions(source, name));
-  const std::size_t partitions = state.promotion ? state.promotion->fork_offsets.size() : local_partitions;
+  CO_TRY_ASSIGN(const auto configs,
+                co_await view::describe_configs(local, {.names = {name}, .keys = {"cleanup.policy"}}));
+  if (configs[0].error) co_return base::fail(*configs[0].error);
+  const bool is_compacted = configs[0].text("cleanup.policy").contains("compact");
+  CO_TRY_ASSIGN(const view::Topic copy, co_await view::describe_topic(local, name));
+  CO_TRY_ASSIGN(const view::Topic original, co_await view::describe_topic(source, name));
+  const std::size_t partitions =
+      state.promotion ? state.promotion->fork_offsets.size() : copy.partitions.size();
   base::SystemRandom random;
   mirror::ComparisonOptions options{
       .is_compacted = is_compacted, .count = last, .key_seed = {random.next(), random.next()}};
   mirror::Comparison total;
   for (std::size_t i = 0; i < partitions && !total.difference; ++i) {
     const auto index = static_cast<std::int32_t>(i);
-    const mirror::PartitionReader theirs(source, name, index);
-    const mirror::PartitionReader ours(local, name, index);
+    const kafka::PartitionReader theirs(source, {name, index});
+    const kafka::PartitionReader ours(local, {name, index});
     if (state.promotion) options.fork_offset = state.promotion->fork_offsets[i];
     const auto compared = co_await mirror::compare_partition(theirs, ours, options);
     if (!compared)
@@ -100,10 +72,10 @@ aio::Task<base::Result<mirror::Comparison>> compare_topic(kafka::AdminClient& so
     total.not_compared += one.not_compared;
     if (one.difference) total.difference = fmt::format("in partition {}, {}", i, *one.difference);
   }
-  for (std::size_t i = partitions; i < source_partitions; ++i) {
-    const mirror::PartitionReader added(source, name, static_cast<std::int32_t>(i));
-    CO_TRY_ASSIGN(const std::int64_t start, co_await added.list_offset(mirror::LogBound::kStart));
-    CO_TRY_ASSIGN(const std::int64_t end, co_await added.list_offset(mirror::LogBound::kEnd));
+  for (std::size_t i = partitions; i < original.partitions.size(); ++i) {
+    const kafka::PartitionReader added(source, {name, static_cast<std::int32_t>(i)});
+    CO_TRY_ASSIGN(const std::int64_t start, co_await added.list_offset(kafka::LogBound::kStart));
+    CO_TRY_ASSIGN(const std::int64_t end, co_await added.list_offset(kafka::LogBound::kEnd));
     total.not_copied += end - start;
   }
   co_return total;
@@ -111,36 +83,31 @@ aio::Task<base::Result<mirror::Comparison>> compare_topic(kafka::AdminClient& so
 
 // The mirror's state lacks the topics that the source has created while it was paused, or since its last
 // check.
-aio::Task<base::Result<mirror::MirrorState>> with_selected_topics(kafka::AdminClient& source,
-                                                                  const MirrorStatus& status) {
+mirror::MirrorState with_selected_topics(const view::Cluster& source, const MirrorStatus& status) {
   mirror::MirrorState state = status.state;
-  kafka::MetadataRequest request;
-  request.topics.reset();
-  CO_TRY_ASSIGN(const auto all, co_await source.metadata(std::move(request)));
-  for (const auto& topic : all.topics) {
-    const std::string name = topic.name.value_or("");
-    if (status.spec && status.spec->selects(name) && !state.topics.contains(name))
-      state.topics[name].phase = mirror::kNotMirrored;
+  for (const view::Topic& topic : source.topics) {
+    if (status.spec && status.spec->selects(topic.name) && !state.topics.contains(topic.name))
+      state.topics[topic.name].phase = mirror::kNotMirrored;
   }
-  co_return state;
+  return state;
 }
 
 aio::Task<base::Result<Answer>> compare_topics(Asked asked, kafka::AdminClient& source,
                                                const MirrorStatus& status) {
   CO_TRY_ASSIGN(const auto last, asked.options.number("last", 1, INT64_MAX));
-  const auto cluster = co_await describe_one_topic(source, std::nullopt);
+  const auto cluster = co_await view::describe_topics(source, {});
   if (!cluster)
     co_return base::fail(
         base::Errc::kUnavailable,
         "failed to reach the source. Check --source and --source-config: " + cluster.error().what());
-  if (cluster->cluster_id != status.state.source_cluster_id)
+  if (cluster->id != status.state.source_cluster_id)
     co_return refuse(fmt::format("that address has the cluster ID {}, but the mirror's source has {}",
-                                 cluster->cluster_id.value_or(""), status.state.source_cluster_id));
+                                 cluster->id, status.state.source_cluster_id));
   const mirror::Patterns patterns =
       asked.options.has("topic") ? patterns_of(asked.options, "topic") : mirror::Patterns{"*"};
   Answer answer{.json = {{"topics", nlohmann::json::object()}}};
   Columns table({"TOPIC", "RESULT", "EQUAL", "COMPACTED ON ONE SIDE", "NOT COPIED", "NOT COMPARED"});
-  CO_TRY_ASSIGN(const mirror::MirrorState selected, co_await with_selected_topics(source, status));
+  const mirror::MirrorState selected = with_selected_topics(*cluster, status);
   for (const auto& [name, state] : selected.topics) {
     if (!mirror::matches_any(patterns, name)) continue;
     const bool has_copy = state.phase != mirror::kNotMirrored;

@@ -18,10 +18,9 @@
 #include "cli/framework/interrupt.h"
 #include "cli/perf/accumulator.h"
 #include "cli/perf/load_meter.h"
+#include "kafka/client/cluster.h"
 #include "kafka/messages/init_producer_id_request.h"
 #include "kafka/messages/init_producer_id_response.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
 #include "kafka/messages/produce_request.h"
 #include "kafka/messages/produce_response.h"
 
@@ -137,7 +136,7 @@ class BatchSender {
   void wake();
   void refresh_if_due();
   aio::Task<> refresh();
-  void take_metadata(const kafka::MetadataResponse& response);
+  void take_metadata(const view::Cluster& cluster);
   aio::Task<> connect(Broker& broker);
   aio::Task<> init_producer_id(std::shared_ptr<kafka::Connection> connection);
   aio::Task<> send(Broker& broker, std::vector<ProducerBatch*> batches);
@@ -285,10 +284,9 @@ void BatchSender::refresh_if_due() {
 
 aio::Task<> BatchSender::refresh() {
   refresh_not_before_ = base::MonoTime::max();
-  kafka::MetadataRequest request;
-  request.topics.emplace().emplace_back().name = parts_.load.topic;
   ++parts_.totals.requests;
-  const auto response = co_await parts_.admin.metadata(std::move(request));
+  const auto response = co_await view::describe_topics(
+      parts_.admin, {.names = std::vector{parts_.load.topic}, .creates_topics = true});
   refresh_not_before_ = after_backoff();
   if (response) {
     ++parts_.totals.responses;
@@ -301,11 +299,10 @@ aio::Task<> BatchSender::refresh() {
   wake();
 }
 
-void BatchSender::take_metadata(const kafka::MetadataResponse& response) {
-  if (response.topics.size() != 1) return;
-  const auto& topic = response.topics.front();
-  const auto error = static_cast<ErrorCode>(topic.error_code);
-  if (error != ErrorCode::kNone || topic.partitions.empty()) {
+void BatchSender::take_metadata(const view::Cluster& cluster) {
+  const view::Topic* topic = cluster.topic(parts_.load.topic);
+  if (topic == nullptr || topic->partitions.empty()) {
+    const ErrorCode error = topic == nullptr ? cluster.refused.at(parts_.load.topic) : ErrorCode::kNone;
     metadata_problem_ = error == ErrorCode::kNone ? "it has no partitions" : kafka::error_message(error);
     const bool is_denied = error == ErrorCode::kTopicAuthorizationFailed;
     if (is_denied || error == ErrorCode::kInvalidTopicException) {
@@ -314,18 +311,15 @@ void BatchSender::take_metadata(const kafka::MetadataResponse& response) {
     }
     return;
   }
-  std::vector<std::int32_t> leaders(topic.partitions.size(), -1);
-  for (const auto& partition : topic.partitions) {
-    const auto leader = std::ranges::find(response.brokers, partition.leader_id,
-                                          &kafka::MetadataResponse::MetadataResponseBroker::node_id);
-    const auto index = static_cast<std::size_t>(partition.partition_index);
-    if (leader == response.brokers.end() || leader->node_id < 0 || index >= leaders.size()) continue;
-    leaders[index] = leader->node_id;
-    brokers_[leader->node_id].endpoint = {.host = leader->host,
-                                          .port = static_cast<std::uint16_t>(leader->port)};
+  std::vector<std::int32_t> leaders;
+  for (const view::Partition& partition : topic->partitions) {
+    const view::Broker* leader = cluster.broker(partition.leader.value_or(-1));
+    leaders.push_back(leader == nullptr || leader->is_fenced ? -1 : leader->id);
+    if (leaders.back() >= 0)
+      brokers_[leader->id].endpoint = {leader->host, static_cast<std::uint16_t>(leader->port)};
   }
   accumulator_.set_leaders(leaders);
-  topic_id_ = topic.topic_id;
+  topic_id_ = topic->id;
   has_topic_ = true;
   metadata_stale_at_ = now() + parts_.options.metadata_age_max;
 }

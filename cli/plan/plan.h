@@ -11,8 +11,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "cli/view/cluster.h"
-#include "cli/view/configs.h"
+#include "kafka/client/cluster.h"
+#include "kafka/client/configs.h"
 
 namespace penstock::plan {
 

@@ -2,19 +2,16 @@
 
 #include <fmt/format.h>
 
+#include "kafka/client/cluster.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/alter_partition_reassignments_request.h"
 #include "kafka/messages/alter_partition_reassignments_response.h"
 #include "kafka/messages/alter_replica_log_dirs_request.h"
 #include "kafka/messages/alter_replica_log_dirs_response.h"
-#include "kafka/messages/describe_log_dirs_request.h"
-#include "kafka/messages/describe_log_dirs_response.h"
 #include "kafka/messages/incremental_alter_configs_request.h"
 #include "kafka/messages/incremental_alter_configs_response.h"
 #include "kafka/messages/list_partition_reassignments_request.h"
 #include "kafka/messages/list_partition_reassignments_response.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
 
 namespace penstock::reassign {
 
@@ -45,39 +42,24 @@ Result<Moves> read_moves(BlockingAdmin& admin) {
 }
 
 Result<Replicas> read_replicas(BlockingAdmin& admin, const std::set<std::string>& topics) {
-  kafka::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  request.topics.emplace();
-  for (const std::string& topic : topics) request.topics->emplace_back().name = topic;
-  TRY_ASSIGN(const auto response, admin.wait(admin->metadata(std::move(request))));
+  TRY_ASSIGN(const auto cluster,
+             admin.wait(view::describe_topics(*admin, {std::vector(topics.begin(), topics.end())})));
+  TRY(cluster.check_topics());
   Replicas replicas;
-  for (const auto& topic : response.topics) {
-    const std::string name = topic.name.value_or("");
-    if (topic.error_code == to_wire(ErrorCode::kUnknownTopicOrPartition)) continue;
-    if (topic.error_code != 0)
-      return fail(BlockingAdmin::refusal(topic.error_code, std::nullopt).context(name));
-    for (const auto& one : topic.partitions) replicas[{name, one.partition_index}] = one.replica_nodes;
+  for (const view::Topic& topic : cluster.topics) {
+    for (const view::Partition& one : topic.partitions) replicas[{topic.name, one.index}] = one.replicas;
   }
   return replicas;
 }
 
 Result<std::map<TopicPartition, Place>> read_places(BlockingAdmin& admin, std::int32_t broker,
                                                     const std::set<TopicPartition>& partitions) {
-  using Topic = kafka::DescribeLogDirsRequest::DescribableLogDirTopic;
-  kafka::DescribeLogDirsRequest request;
-  request.topics.emplace();
-  for (const auto& where : partitions)
-    entry_for(*request.topics, &Topic::topic, where.topic).partitions.push_back(where.partition);
-  TRY_ASSIGN(const auto response,
-             admin.answer(admin->describe_log_dirs(kafka::NodeId(broker), std::move(request))));
+  TRY_ASSIGN(const auto dirs, admin.wait(view::describe_log_dirs(
+                                  *admin, broker, std::vector(partitions.begin(), partitions.end()))));
   std::map<TopicPartition, Place> places;
-  for (const auto& directory : response.results) {
-    for (const auto& topic : directory.topics) {
-      for (const auto& one : topic.partitions) {
-        Place& place = places[{topic.name, one.partition_index}];
-        (one.is_future_key ? place.future : place.directory) = directory.log_dir;
-      }
-    }
+  for (const view::LogDir& dir : dirs) {
+    for (const view::ReplicaSize& one : dir.replicas)
+      (one.is_future ? places[one.where].future : places[one.where].directory) = dir.path;
   }
   return places;
 }
@@ -97,7 +79,7 @@ Result<std::string> ask_to_move(BlockingAdmin& admin, const Replicas& wanted, bo
     for (const auto& one : topic.partitions) {
       if (one.error_code == 0) continue;
       refusals += fmt::format("\n{}-{}: {}", topic.name, one.partition_index,
-                              BlockingAdmin::refusal(one.error_code, one.error_message).what());
+                              kafka::response_error(one.error_code, one.error_message).what());
     }
   }
   return refusals;
@@ -120,7 +102,7 @@ Result<std::set<TopicPartition>> ask_for_directories(BlockingAdmin& admin, std::
       const TopicPartition where{topic.topic_name, one.partition_index};
       if (one.error_code == to_wire(ErrorCode::kReplicaNotAvailable)) continue;
       if (one.error_code != 0) {
-        return fail(BlockingAdmin::refusal(one.error_code, std::nullopt)
+        return fail(kafka::response_error(one.error_code)
                         .context(fmt::format("Failed to alter dir for {}-{}", where.to_string(), broker)));
       }
       if (wanted.contains(where)) started.insert(where);
@@ -150,7 +132,7 @@ Result<> change_configs(BlockingAdmin& admin, std::int8_t type,
   for (const auto& result : response.responses) {
     if (result.error_code != 0)
       return fail(
-          BlockingAdmin::refusal(result.error_code, result.error_message).context(result.resource_name));
+          kafka::response_error(result.error_code, result.error_message).context(result.resource_name));
   }
   return {};
 }

@@ -10,7 +10,8 @@ planner::Broker to_planner_broker(const view::Broker& broker) {
       .rack = broker.rack,
       .state = broker.is_fenced ? planner::BrokerState::kFenced : planner::BrokerState::kActive};
   for (const view::LogDir& dir : broker.log_dirs) {
-    if (!dir.error.empty() || dir.total_bytes.value_or(0) <= 0 || !dir.usable_bytes) continue;
+    if (dir.error != kafka::ErrorCode::kNone || dir.total_bytes.value_or(0) <= 0 || !dir.usable_bytes)
+      continue;
     result.capacity_bytes = result.capacity_bytes.value_or(0) + *dir.total_bytes;
     result.used_bytes = result.used_bytes.value_or(0) + *dir.total_bytes - *dir.usable_bytes;
     result.log_bytes = result.log_bytes.value_or(0) + dir.bytes;

@@ -3,7 +3,7 @@
 // Threads: pure functions. Bounds: linear in the number of replicas. Errors: none.
 #pragma once
 
-#include "cli/view/cluster.h"
+#include "kafka/client/cluster.h"
 #include "operator/rebalance/planner/planner.h"
 
 namespace penstock::reassign {

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "cli/view/configs.h"
+#include "kafka/client/configs.h"
 #include "operator/resources/cluster/kafka_cluster.h"
 
 namespace penstock::cli {

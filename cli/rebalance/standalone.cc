@@ -6,10 +6,8 @@
 
 #include "base/aio/sleep.h"
 #include "cli/framework/words.h"
-#include "cli/view/asking.h"
-#include "cli/view/cluster.h"
-#include "kafka/messages/describe_log_dirs_request.h"
-#include "kafka/messages/describe_log_dirs_response.h"
+#include "kafka/client/asking.h"
+#include "kafka/client/cluster.h"
 #include "operator/rebalance/throttle.h"
 
 namespace penstock::cli {
@@ -45,15 +43,11 @@ std::string finished_rebalance_text(const std::set<std::int32_t>& drained) {
 
 // Metadata silently omits the topics that a user may not describe, but DescribeLogDirs lists them.
 Task<Result<>> check_topics_are_visible(kafka::AdminClient& client, std::int32_t broker,
-                                        const planner::Snapshot& snapshot, base::Duration timeout) {
-  kafka::DescribeLogDirsRequest request;
-  request.topics.reset();
-  CO_TRY_ASSIGN(const auto response, co_await view::ask(client, broker, std::move(request), timeout));
+                                        const planner::Snapshot& snapshot) {
+  CO_TRY_ASSIGN(const auto dirs, co_await view::describe_log_dirs(client, broker, std::nullopt));
   std::set<std::string_view> hidden;
-  for (const auto& directory : response.results) {
-    for (const auto& topic : directory.topics) {
-      if (!topic.partitions.empty()) hidden.insert(topic.name);
-    }
+  for (const view::LogDir& dir : dirs) {
+    for (const view::ReplicaSize& one : dir.replicas) hidden.insert(one.where.topic);
   }
   for (const planner::Topic& topic : snapshot.topics) hidden.erase(topic.name);
   if (hidden.empty()) co_return Result<>();
@@ -180,7 +174,7 @@ Task<Result<>> check_drained_brokers(kafka::AdminClient& client, const reconcile
           fmt::format("cannot drain broker {}: it does not exist. See {}", id, command_line("brokers list")));
     }
     if (broker == nullptr || broker->is_fenced) continue;
-    CO_TRY(co_await check_topics_are_visible(client, id, preview.snapshot, timeout));
+    CO_TRY(co_await check_topics_are_visible(client, id, preview.snapshot));
   }
   co_return Result<>();
 }

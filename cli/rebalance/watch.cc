@@ -10,7 +10,7 @@
 #include "cli/framework/progress.h"
 #include "cli/framework/words.h"
 #include "cli/rebalance/monitor.h"
-#include "cli/view/asking.h"
+#include "kafka/client/asking.h"
 
 namespace penstock::cli {
 

@@ -8,7 +8,8 @@
 #include "cli/client/client_error.h"
 #include "cli/client/kafka_tool.h"
 #include "cli/framework/output.h"
-#include "cli/view/gap.h"
+#include "kafka/client/cluster.h"
+#include "kafka/client/gap.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/create_partitions_request.h"
 #include "kafka/messages/create_partitions_response.h"
@@ -16,8 +17,6 @@
 #include "kafka/messages/create_topics_response.h"
 #include "kafka/messages/delete_topics_request.h"
 #include "kafka/messages/delete_topics_response.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
 
 namespace penstock::cli {
 
@@ -35,7 +34,7 @@ constexpr std::int32_t kRequestTimeoutMs = 30000;
 
 // Kafka's tool also logs the exception to stderr, and scripts look for its class there.
 Error log_refusal(std::int16_t code, const std::optional<std::string>& message) {
-  Error error = view::refusal(code, message);
+  Error error = kafka::response_error(code, message);
   if (const std::string prefix = java_exception_prefix(code); !prefix.empty())
     fmt::print(stderr, "ERROR {}{}\n", prefix, error.what());
   return error;
@@ -95,19 +94,13 @@ Task<Result<std::vector<FoundTopic>>> find_topics(AdminClient& admin, TopicReque
   if (!expression.ok()) {
     co_return fail(Errc::kInvalidArgument, fmt::format("{} is an invalid regex.", *request.topic));
   }
-  kafka::MetadataRequest message;
-  message.topics.reset();  // Null asks for all.
-  const auto response = co_await admin.metadata(std::move(message));
-  if (!response) co_return fail(response.error());
+  CO_TRY_ASSIGN(const view::Cluster cluster, co_await view::describe_topics(admin, {}));
   std::vector<FoundTopic> found;
-  for (const auto& topic : response->topics) {
-    if (!topic.name || (request.exclude_internal && topic.is_internal)) continue;
-    const bool is_match =
-        request.topic_id ? topic.topic_id == *request.topic_id : RE2::FullMatch(*topic.name, expression);
-    if (is_match)
-      found.push_back({*topic.name, topic.topic_id, static_cast<std::int32_t>(topic.partitions.size())});
+  for (const view::Topic& topic : cluster.topics) {
+    if (request.exclude_internal && topic.is_internal) continue;
+    if (request.topic_id ? topic.id == *request.topic_id : RE2::FullMatch(topic.name, expression))
+      found.push_back({topic.name, topic.id, static_cast<std::int32_t>(topic.partitions.size())});
   }
-  std::ranges::sort(found, {}, &FoundTopic::name);
   if (found.empty() && !request.if_exists) {
     if (request.topic_id) {
       co_return fail(Errc::kNotFound,

@@ -24,7 +24,7 @@ struct FoundTopic {
 // Sorted by name. ERRORS: kInvalidArgument for a bad expression; kNotFound as above.
 aio::Task<base::Result<std::vector<FoundTopic>>> find_topics(kafka::AdminClient& admin, TopicRequest request);
 
-// These write nothing. ERRORS: those of view::refusal().
+// These write nothing. ERRORS: those of kafka::response_error().
 // False when it is there already, and if_not_exists.
 aio::Task<base::Result<bool>> create_topic(kafka::AdminClient& admin, TopicRequest request);
 aio::Task<base::Result<>> grow_topics(kafka::AdminClient& admin, std::vector<FoundTopic> topics,

@@ -6,21 +6,17 @@
 
 #include <fmt/format.h>
 
-#include "cli/client/client_error.h"
 #include "cli/framework/output.h"
 #include "cli/topics/topic_admin.h"
+#include "kafka/client/messages.h"
 #include "kafka/error_codes.h"
 #include "kafka/hashing.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
-#include "kafka/messages/describe_configs_request.h"
-#include "kafka/messages/describe_configs_response.h"
 #include "kafka/messages/describe_topic_partitions_request.h"
 #include "kafka/messages/describe_topic_partitions_response.h"
 #include "kafka/messages/list_partition_reassignments_request.h"
 #include "kafka/messages/list_partition_reassignments_response.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
 
 namespace penstock::cli {
 
@@ -52,23 +48,18 @@ struct Cluster {
 // For brokers that lack DescribeTopicPartitions; eligible leader replicas are then unknown.
 Task<Result<std::vector<DescribedTopic>>> describe_by_metadata(AdminClient& admin,
                                                                std::vector<FoundTopic> topics) {
-  kafka::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  for (const FoundTopic& topic : topics) request.topics->emplace_back().name = topic.name;
-  auto response = co_await admin.metadata(std::move(request));
-  if (!response) co_return fail(response.error());
+  std::vector<std::string> names;
+  for (const FoundTopic& topic : topics) names.push_back(topic.name);
+  CO_TRY_ASSIGN(const view::Cluster cluster, co_await view::describe_topics(admin, {std::move(names)}));
+  if (!cluster.refused.empty()) co_return fail(kafka::response_error(cluster.refused.begin()->second));
   std::vector<DescribedTopic> described;
-  for (const auto& topic : response->topics) {
-    auto& one = described.emplace_back();
-    one.error_code = topic.error_code;
-    one.name = topic.name;
-    one.topic_id = topic.topic_id;
-    for (const auto& partition : topic.partitions) {
-      auto& copy = one.partitions.emplace_back();
-      copy.partition_index = partition.partition_index;
-      copy.leader_id = partition.leader_id;
-      copy.replica_nodes = partition.replica_nodes;
-      copy.isr_nodes = partition.isr_nodes;
+  for (const view::Topic& topic : cluster.topics) {
+    auto& one = described.emplace_back(DescribedTopic{.name = topic.name, .topic_id = topic.id});
+    for (const view::Partition& partition : topic.partitions) {
+      one.partitions.push_back({.partition_index = partition.index,
+                                .leader_id = partition.leader.value_or(-1),
+                                .replica_nodes = partition.replicas,
+                                .isr_nodes = partition.in_sync});
     }
   }
   co_return described;
@@ -101,23 +92,20 @@ Task<Result<std::vector<DescribedTopic>>> describe_partitions(AdminClient& admin
 }
 
 Task<Result<>> collect_configs(AdminClient& admin, Cluster& cluster) {
-  kafka::DescribeConfigsRequest request;
-  for (const DescribedTopic& topic : cluster.topics) {
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = kafka::kResourceTopic;
-    resource.resource_name = *topic.name;
-    resource.configuration_keys.reset();
-  }
-  auto response = co_await admin.describe_configs(std::move(request));
+  view::ConfigQuery query;
+  for (const DescribedTopic& topic : cluster.topics) query.names.push_back(*topic.name);
+  // The order of Kafka's output depends on that of the response.
+  auto response = co_await admin.describe_configs(view::configs_request(query));
   if (!response) co_return fail(response.error());
   for (auto& result : response->results) {
-    if (result.error_code != 0) co_return fail(item_error(result.error_code, result.error_message));
+    if (result.error_code != 0)
+      co_return fail(kafka::response_error(result.error_code, result.error_message));
     const std::string name = result.resource_name;
     cluster.configs[name] = std::move(result);
   }
   for (const DescribedTopic& topic : cluster.topics) {
     if (!cluster.configs.contains(*topic.name))
-      co_return fail(Errc::kCorrupt, "The DescribeConfigs response has no result for topic " + *topic.name);
+      co_return fail(kafka::missing_result("DescribeConfigs", "topic " + *topic.name));
   }
   co_return Result<>{};
 }
@@ -145,7 +133,7 @@ Task<Result<Cluster>> collect(AdminClient& admin, std::vector<FoundTopic> topics
   auto described = co_await describe_partitions(admin, std::move(topics));
   if (!described) co_return fail(described.error());
   for (DescribedTopic& topic : *described) {
-    if (topic.error_code != 0) co_return fail(item_error(topic.error_code, std::nullopt));
+    if (topic.error_code != 0) co_return fail(kafka::response_error(topic.error_code));
     std::ranges::sort(topic.partitions, {}, &Partition::partition_index);
   }
   cluster.topics = std::move(*described);

@@ -6,14 +6,13 @@
 
 #include "cli/transactions/transaction_state.h"
 #include "kafka/client/access_admin.h"
-#include "kafka/error_codes.h"
+#include "kafka/client/cluster.h"
 #include "kafka/system_topics.h"
 
 namespace penstock::cli {
 namespace {
 
 using base::Errc;
-using kafka::ErrorCode;
 
 // No ACL names an ID that ends with this, unless its prefix does.
 constexpr std::string_view kUnusedSuffix = "~penstock-permission-check";
@@ -45,26 +44,17 @@ aio::Task<std::optional<std::string>> why_acls_may_hide(kafka::AdminClient& admi
 }  // namespace
 
 aio::Task<base::Result<CoordinatorEpochs>> read_coordinator_epochs(kafka::AdminClient& admin) {
-  kafka::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  request.topics.emplace().emplace_back().name = std::string(kafka::kTransactionsTopic);
-  CO_TRY_ASSIGN(const auto cluster, co_await admin.metadata(std::move(request)));
+  const auto topic = co_await view::describe_topic(admin, std::string(kafka::kTransactionsTopic));
   CoordinatorEpochs epochs;
-  for (const auto& topic : cluster.topics) {
-    const auto error = static_cast<ErrorCode>(topic.error_code);
-    // This cluster has never had a coordinator.
-    if (error == ErrorCode::kUnknownTopicOrPartition) break;
-    if (error != ErrorCode::kNone) {
+  // This cluster has never had a coordinator.
+  if (!topic && topic.error().code() == Errc::kNotFound) co_return epochs;
+  if (!topic)
+    co_return base::fail(Errc::kUnavailable, "a topic cannot be described: " + topic.error().what());
+  for (const view::Partition& partition : topic->partitions) {
+    if (!partition.leader)
       co_return base::fail(Errc::kUnavailable,
-                           fmt::format("the topic {} cannot be described: {}", kafka::kTransactionsTopic,
-                                       kafka::error_message(error)));
-    }
-    for (const auto& partition : topic.partitions) {
-      if (partition.leader_id < 0)
-        co_return base::fail(Errc::kUnavailable, fmt::format("{}-{} has no leader", kafka::kTransactionsTopic,
-                                                             partition.partition_index));
-      epochs[partition.partition_index] = partition.leader_epoch;
-    }
+                           fmt::format("{}-{} has no leader", topic->name, partition.index));
+    epochs[partition.index] = partition.leader_epoch;
   }
   co_return epochs;
 }

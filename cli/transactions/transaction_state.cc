@@ -5,13 +5,12 @@
 
 #include <fmt/format.h>
 
+#include "kafka/client/cluster.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/describe_producers_request.h"
 #include "kafka/messages/describe_transactions_request.h"
 #include "kafka/messages/describe_transactions_response.h"
 #include "kafka/messages/list_transactions_response.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
 
 namespace penstock::cli {
 
@@ -27,13 +26,6 @@ namespace {
 
 // Partitions or ids in one request, as Kafka's tool asks.
 constexpr std::size_t kBatch = 500;
-
-Error broker_error(std::int16_t code) {
-  const auto error = static_cast<ErrorCode>(code);
-  const bool is_missing =
-      error == ErrorCode::kTransactionalIdNotFound || error == ErrorCode::kUnknownTopicOrPartition;
-  return Error(is_missing ? Errc::kNotFound : Errc::kConflict, std::string(kafka::error_message(error)));
-}
 
 using TransactionState = kafka::DescribeTransactionsResponse::TransactionState;
 
@@ -80,26 +72,18 @@ Task<Result<std::vector<DescribedTransaction>>> describe_batch(AdminClient& admi
 using Places = std::map<kafka::NodeId, std::vector<TopicPartition>>;
 
 Task<Result<Places>> find_places(AdminClient& admin, Scope scope) {
-  kafka::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  if (scope.topic.empty()) {
-    request.topics.reset();  // Null asks for all.
-  } else {
-    request.topics->emplace_back().name = scope.topic;
-  }
-  const auto response = co_await admin.metadata(std::move(request));
-  if (!response) co_return fail(response.error());
+  view::TopicQuery query;
+  if (!scope.topic.empty()) query.names = {scope.topic};
+  CO_TRY_ASSIGN(const view::Cluster cluster, co_await view::describe_topics(admin, std::move(query)));
+  if (const auto refused = cluster.refused.begin(); refused != cluster.refused.end())
+    co_return fail(kafka::response_error(refused->second).context("topic " + refused->first));
   Places places;
-  for (const auto& topic : response->topics) {
-    if (topic.error_code != 0) {
-      co_return fail(broker_error(topic.error_code).context("topic " + topic.name.value_or("")));
-    }
-    for (const auto& one : topic.partitions) {
-      if (scope.partition && one.partition_index != *scope.partition) continue;
-      const auto& replicas = one.replica_nodes;
-      if (scope.broker && std::ranges::find(replicas, *scope.broker) == replicas.end()) continue;
-      places[kafka::NodeId(scope.broker.value_or(one.leader_id))].push_back(
-          {topic.name.value_or(""), one.partition_index});
+  for (const view::Topic& topic : cluster.topics) {
+    for (const view::Partition& one : topic.partitions) {
+      if (scope.partition && one.index != *scope.partition) continue;
+      if (scope.broker && std::ranges::count(one.replicas, *scope.broker) == 0) continue;
+      places[kafka::NodeId(scope.broker.value_or(one.leader.value_or(-1)))].push_back(
+          {topic.name, one.index});
     }
   }
   if (scope.partition && places.empty()) {
@@ -144,17 +128,15 @@ Task<> keep_open(AdminClient& admin, kafka::DescribeProducersResponse response, 
 
 Task<Result<std::vector<ListedTransaction>>> list_transactions(AdminClient& admin,
                                                                kafka::ListTransactionsRequest request) {
-  kafka::MetadataRequest of_brokers;
-  of_brokers.topics.emplace();
-  const auto cluster = co_await admin.metadata(std::move(of_brokers));
-  if (!cluster) co_return fail(cluster.error());
+  CO_TRY_ASSIGN(const view::Cluster cluster,
+                co_await view::describe_topics(admin, {std::vector<std::string>()}));
   std::vector<ListedTransaction> listed;
-  for (const auto& broker : cluster->brokers) {
-    const auto response = co_await admin.ask_broker(kafka::NodeId(broker.node_id), request);
+  for (const view::Broker& broker : cluster.brokers) {
+    const auto response = co_await admin.ask_broker(kafka::NodeId(broker.id), request);
     if (!response) co_return fail(response.error());
-    if (response->error_code != 0) co_return fail(broker_error(response->error_code));
+    if (response->error_code != 0) co_return fail(kafka::response_error(response->error_code));
     for (const auto& one : response->transaction_states) {
-      listed.push_back({one.transactional_id, broker.node_id, one.producer_id, one.transaction_state});
+      listed.push_back({one.transactional_id, broker.id, one.producer_id, one.transaction_state});
     }
   }
   co_return listed;
@@ -170,7 +152,7 @@ Task<Result<DescribedTransaction>> describe_transaction(AdminClient& admin, std:
                                        transactional_id);
   }
   const TransactionState& state = response->transaction_states.front();
-  if (state.error_code != 0) co_return fail(broker_error(state.error_code));
+  if (state.error_code != 0) co_return fail(kafka::response_error(state.error_code));
   co_return to_described(state);
 }
 
@@ -210,7 +192,7 @@ Task<Result<std::vector<ActiveProducer>>> describe_producers(AdminClient& admin,
                    "the DescribeProducers response has no result for partition " + where.to_string());
   }
   const auto& found = response->topics.front().partitions.front();
-  if (found.error_code != 0) co_return fail(broker_error(found.error_code));
+  if (found.error_code != 0) co_return fail(kafka::response_error(found.error_code));
   co_return found.active_producers;
 }
 

@@ -5,16 +5,13 @@
 
 #include <fmt/format.h>
 
+#include "kafka/client/cluster.h"
 #include "kafka/error_codes.h"
 #include "kafka/groups/group_reader.h"
 #include "kafka/messages/find_coordinator_request.h"
 #include "kafka/messages/find_coordinator_response.h"
 #include "kafka/messages/list_groups_request.h"
 #include "kafka/messages/list_groups_response.h"
-#include "kafka/messages/list_offsets_request.h"
-#include "kafka/messages/list_offsets_response.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
 
 namespace penstock::view {
 
@@ -31,8 +28,7 @@ namespace {
 constexpr std::string_view kConsumerProtocol = "consumer";
 
 Error group_error(std::int16_t code, const std::optional<std::string>& message) {
-  const Errc errc = code == kafka::to_wire(ErrorCode::kGroupIdNotFound) ? Errc::kNotFound : Errc::kConflict;
-  return Error(errc, message && !message->empty() ? *message : group_error_text(code));
+  return kafka::response_error(code, message && !message->empty() ? *message : group_error_text(code));
 }
 
 auto to_coordinator(AdminClient& admin, const std::string& group) {
@@ -47,9 +43,7 @@ Result<Value> only_group(GroupReplies<Value> replies, const std::string& group) 
   GroupReply<Value>& reply = replies->front();
   if (reply.error_code == 0 && reply.parse_error) return fail(*reply.parse_error);
   if (reply.error_code == 0) return std::move(reply.value);
-  const Error error = group_error(reply.error_code, reply.error_message);
-  const bool is_disabled = reply.error_code == kafka::to_wire(ErrorCode::kUnsupportedVersion);
-  return fail(is_disabled ? Errc::kUnsupported : error.code(), error.what());
+  return fail(group_error(reply.error_code, reply.error_message));
 }
 
 Task<Result<DescribedGroup>> describe_as(AdminClient& admin, std::string group, GroupType type) {
@@ -167,45 +161,28 @@ Task<Result<std::map<TopicPartition, CommittedOffset>>> committed_offsets(AdminC
 }
 
 Task<Result<KnownPartitions>> known_partitions(AdminClient& admin, std::set<std::string> topics) {
-  kafka::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  for (const std::string& topic : topics) request.topics->emplace_back().name = topic;
-  const auto response = co_await admin.metadata(std::move(request));
-  if (!response) co_return fail(response.error());
+  CO_TRY_ASSIGN(const Cluster cluster,
+                co_await describe_topics(admin, {std::vector(topics.begin(), topics.end())}));
+  for (const auto& [name, code] : cluster.refused) {
+    if (code != ErrorCode::kUnknownTopicOrPartition)
+      co_return fail(group_error(kafka::to_wire(code), {}).context("topic " + name));
+  }
   KnownPartitions known;
-  for (const auto& topic : response->topics) {
-    if (topic.error_code == kafka::to_wire(ErrorCode::kUnknownTopicOrPartition) || !topic.name) continue;
-    if (topic.error_code != 0) {
-      co_return fail(group_error(topic.error_code, {}).context("topic " + *topic.name));
-    }
-    for (const auto& one : topic.partitions) known[{*topic.name, one.partition_index}] = one.leader_id >= 0;
+  for (const Topic& topic : cluster.topics) {
+    for (const Partition& one : topic.partitions) known[{topic.name, one.index}] = one.leader.has_value();
   }
   co_return known;
 }
 
 Task<Result<Offsets>> log_offsets(AdminClient& admin, std::set<TopicPartition> partitions,
                                   std::int64_t timestamp) {
+  CO_TRY_ASSIGN(const ListedOffsets listed, co_await admin.list_offsets(std::move(partitions), timestamp));
   Offsets offsets;
-  if (partitions.empty()) co_return offsets;
-  kafka::ListOffsetsRequest request;
-  for (const TopicPartition& where : partitions) {  // Sorted: those of one topic follow each other.
-    if (request.topics.empty() || request.topics.back().name != where.topic) {
-      request.topics.emplace_back().name = where.topic;
-    }
-    auto& one = request.topics.back().partitions.emplace_back();
-    one.partition_index = where.partition;
-    one.timestamp = timestamp;
-  }
-  const auto response = co_await admin.list_offsets(std::move(request));
-  if (!response) co_return fail(response.error());
-  for (const auto& topic : response->topics) {
-    for (const auto& one : topic.partitions) {
-      const TopicPartition where{topic.name, one.partition_index};
-      if (one.error_code != 0) {
-        co_return fail(group_error(one.error_code, {}).context("offsets of " + where.to_string()));
-      }
-      offsets[where] = one.offset;
-    }
+  for (const auto& [where, offset] : listed) {
+    if (!offset)
+      co_return fail(
+          group_error(kafka::to_wire(offset.error()), {}).context("offsets of " + where.to_string()));
+    offsets.emplace_hint(offsets.end(), where, *offset);
   }
   co_return offsets;
 }

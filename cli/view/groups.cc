@@ -5,10 +5,10 @@
 #include <deque>
 #include <span>
 
-#include "cli/view/asking.h"
-#include "cli/view/cluster.h"
 #include "cli/view/lag_times.h"
+#include "kafka/client/asking.h"
 #include "kafka/client/by_name.h"
+#include "kafka/client/cluster.h"
 #include "kafka/groups/group_reader.h"
 #include "kafka/messages/list_groups_request.h"
 #include "kafka/messages/list_groups_response.h"
@@ -94,10 +94,10 @@ class Coordinator {
   // Notes the reply's errors, and returns null if it is unusable.
   template <typename Value>
   Group* group_of(const GroupReply<Value>& reply) {
-    if (reply.error_code != 0) note(refusal(reply.error_code));
+    if (reply.error_code != 0) note(kafka::response_error(reply.error_code));
     if (reply.parse_error) note(*reply.parse_error);
     // A share partition without a result would otherwise be missing from the group's lag unnoticed.
-    for (const std::int16_t code : reply.partition_errors) note(refusal(code));
+    for (const std::int16_t code : reply.partition_errors) note(kafka::response_error(code));
     const auto found = groups.find(reply.id);
     return reply.error_code != 0 || reply.parse_error || found == groups.end() ? nullptr : &found->second;
   }

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/view/gap.h"
 #include "cli/view/group_state.h"
+#include "kafka/client/gap.h"
 
 namespace penstock::view {
 

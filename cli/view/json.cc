@@ -94,11 +94,12 @@ Json json_of(const Broker& broker) {
   json["bytes"] = or_null(broker.bytes());
   Json& dirs = json["logDirs"] = Json::array();
   for (const LogDir& dir : broker.log_dirs) {
-    dirs.push_back({{"path", dir.path},
-                    {"error", unless_empty(dir.error)},
-                    {"bytes", dir.bytes},
-                    {"totalBytes", or_null(dir.total_bytes)},
-                    {"usableBytes", or_null(dir.usable_bytes)}});
+    dirs.push_back(
+        {{"path", dir.path},
+         {"error", dir.error == kafka::ErrorCode::kNone ? Json() : Json(kafka::error_message(dir.error))},
+         {"bytes", dir.bytes},
+         {"totalBytes", or_null(dir.total_bytes)},
+         {"usableBytes", or_null(dir.usable_bytes)}});
   }
   return json;
 }
@@ -109,7 +110,7 @@ Json json_of(const Quorum& quorum) {
   for (const QuorumNode& node : quorum.nodes) {
     nodes.push_back({{"id", node.id},
                      {"voter", node.is_voter},
-                     {"lag", or_null(node.lag)},
+                     {"lag", or_null(quorum.lag_of(node))},
                      {"lastFetchMs", or_null(node.last_fetch_ms)}});
   }
   return json;

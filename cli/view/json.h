@@ -8,9 +8,9 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "cli/view/cluster.h"
-#include "cli/view/configs.h"
 #include "cli/view/groups.h"
+#include "kafka/client/cluster.h"
+#include "kafka/client/configs.h"
 
 namespace penstock::view {
 

@@ -4,7 +4,7 @@
 #include <span>
 #include <tuple>
 
-#include "cli/view/asking.h"
+#include "kafka/client/asking.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/list_offsets_request.h"
 #include "kafka/messages/list_offsets_response.h"
@@ -53,7 +53,7 @@ base::Result<> take_lag_time(const kafka::ListOffsetsResponse::ListOffsetsPartit
   if (code == ErrorCode::kUnsupportedVersion || code == ErrorCode::kInvalidRequest ||
       answer.leader_epoch >= 0 || answer.partition_index != partition.where.partition)
     return base::fail(Errc::kUnsupported, "only Penstock brokers report it");
-  if (code != ErrorCode::kNone) return base::fail(refusal(answer.error_code));
+  if (code != ErrorCode::kNone) return base::fail(kafka::response_error(answer.error_code));
   if (answer.offset >= 0 && answer.timestamp < 0)
     return base::fail(Errc::kNotFound, "records have no timestamp");
   // Without an offset nothing is left but markers of transactions.

@@ -5,8 +5,8 @@
 // Threads: the client's reactor.
 #pragma once
 
-#include "cli/view/cluster.h"
 #include "cli/view/groups.h"
+#include "kafka/client/cluster.h"
 
 namespace penstock::view {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/aio/task.h"
-#include "cli/view/gap.h"
 #include "kafka/client/access.h"
+#include "kafka/client/gap.h"
 
 namespace penstock::kafka {
 class AdminClient;

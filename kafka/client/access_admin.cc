@@ -31,19 +31,7 @@ constexpr std::int8_t kMatchName = 0;
 constexpr std::int8_t kMatchDefault = 1;
 constexpr std::int8_t kMatchAny = 2;
 
-Errc errc_of(ErrorCode code) {
-  if (code == ErrorCode::kClusterAuthorizationFailed) return Errc::kPermissionDenied;
-  if (code == ErrorCode::kSecurityDisabled) return Errc::kUnsupported;
-  if (code == ErrorCode::kResourceNotFound) return Errc::kNotFound;
-  return is_retriable(code) ? Errc::kUnavailable : Errc::kInvalidArgument;
-}
-
-Result<> check(const auto& row) {
-  if (row.error_code == 0) return {};
-  const ErrorCode code = find_error_code(row.error_code).value_or(ErrorCode::kUnknownServerError);
-  const std::string said = row.error_message.value_or("");
-  return base::fail(errc_of(code), said.empty() ? std::string(error_message(code)) : said);
-}
+Result<> check(const auto& row) { return check_error_code(row.error_code, row.error_message); }
 
 Result<> check_each(const auto& rows) {
   for (const auto& row : rows) TRY(check(row));

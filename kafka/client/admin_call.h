@@ -91,6 +91,7 @@ aio::Task<base::Result<typename Request::Response>> AdminClient::call_until(Wher
       }
       cause.emplace(response.error());
     }
+    if constexpr (std::is_same_v<Where, LeaderOf>) forget_leaders(where.topic);
     if (options_.on_retry) options_.on_retry(*cause, returned);
     const auto slept = co_await back_off(tries, deadline, *cause);
     if (!slept) {

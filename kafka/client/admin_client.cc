@@ -137,9 +137,7 @@ Task<ConnectionResult> AdminClient::any_connection(base::MonoTime deadline) {
 Task<ConnectionResult> AdminClient::connection_to(NodeId node, base::MonoTime deadline) {
   if (node == kNoNode) co_return co_await any_connection(deadline);
   if (!brokers_.contains(node)) {
-    MetadataRequest request;
-    request.topics.emplace();
-    const auto response = co_await try_once(kNoNode, std::move(request), deadline);
+    const auto response = co_await try_once(kNoNode, MetadataRequest{}, deadline);
     if (!response) co_return fail(response.error());
     remember_brokers(*response);
   }

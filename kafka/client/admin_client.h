@@ -8,10 +8,12 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,8 +24,16 @@
 #include "base/random.h"
 #include "kafka/client/connection.h"
 #include "kafka/client/endpoint.h"
-#include "kafka/error_codes.h"
+#include "kafka/client/errors.h"
+#include "kafka/groups/topic_partition.h"
 #include "kafka/ids.h"
+
+namespace penstock::view {
+
+// An offset is -1 if the partition has no record at or after the timestamp.
+using ListedOffsets = std::map<TopicPartition, std::expected<std::int64_t, kafka::ErrorCode>>;
+
+}  // namespace penstock::view
 
 namespace penstock::kafka {
 
@@ -51,8 +61,6 @@ struct IncrementalAlterConfigsRequest;
 struct IncrementalAlterConfigsResponse;
 struct ListGroupsRequest;
 struct ListGroupsResponse;
-struct ListOffsetsRequest;
-struct ListOffsetsResponse;
 struct ListPartitionReassignmentsRequest;
 struct ListPartitionReassignmentsResponse;
 struct MetadataRequest;
@@ -88,8 +96,6 @@ inline constexpr std::int8_t kConfigSet = 0;
 inline constexpr std::int8_t kConfigDelete = 1;
 inline constexpr std::int8_t kConfigAppend = 2;
 inline constexpr std::int8_t kConfigSubtract = 3;
-// config_source of DescribeConfigs.
-inline constexpr std::int8_t kSourceDynamicTopic = 1;
 // timestamp of ListOffsets.
 inline constexpr std::int64_t kLatestTimestamp = -1;
 inline constexpr std::int64_t kEarliestTimestamp = -2;
@@ -133,8 +139,13 @@ class AdminClient {
   aio::Task<base::Result<DescribeLogDirsResponse>> describe_log_dirs(NodeId broker,
                                                                      DescribeLogDirsRequest request);
 
-  // Asks each partition's leader; the answers are put together.
-  aio::Task<base::Result<ListOffsetsResponse>> list_offsets(ListOffsetsRequest request);
+  // Returns a result for each partition. It sends one request to each leader, and retries the partitions
+  // whose leader has moved. With `is_committed`, the latest offset is the last stable one.
+  aio::Task<base::Result<view::ListedOffsets>> list_offsets(std::set<view::TopicPartition> partitions,
+                                                            std::int64_t timestamp,
+                                                            bool is_committed = false);
+  // Leaders are cached for up to 5 s. Call this if a response of ask_leader() has an error for its partition.
+  void forget_leaders(const std::string& topic);
   // Asks every broker.
   aio::Task<base::Result<ListGroupsResponse>> list_groups(ListGroupsRequest request);
   // Asks the coordinator of `group`, wherever it moves meanwhile: ConsumerGroupDescribe, DeleteGroups,
@@ -160,10 +171,8 @@ class AdminClient {
     std::string key;
     bool is_transactional_id = false;  // Else it is a group.
   };
-  struct LeaderOf {
-    std::string topic;
-    std::int32_t partition;
-  };
+  using LeaderOf = view::TopicPartition;
+  using Leaders = std::map<view::TopicPartition, std::expected<NodeId, ErrorCode>>;
   // To a NodeId, any broker when it is kNoNode, a CoordinatorOf or a LeaderOf, until it succeeds or time is
   // up.
   template <typename Where, typename Request>
@@ -194,6 +203,11 @@ class AdminClient {
                                                                      base::MonoTime deadline);
   aio::Task<base::Result<std::shared_ptr<Connection>>> any_connection(base::MonoTime deadline);
   void remember_brokers(const MetadataResponse& response);
+  aio::Task<base::Result<Leaders>> find_leaders(std::set<view::TopicPartition> partitions,
+                                                base::MonoTime deadline);
+  aio::Task<base::Result<>> list_offsets_once(std::set<view::TopicPartition> partitions,
+                                              std::int64_t timestamp, bool is_committed,
+                                              base::MonoTime deadline, view::ListedOffsets& listed);
 
   aio::Reactor& reactor_;
   aio::Transport& transport_;
@@ -201,6 +215,8 @@ class AdminClient {
   const AdminClientOptions options_;
   std::map<Endpoint, std::shared_ptr<Connection>> connections_;
   std::map<NodeId, Endpoint> brokers_;  // As the last metadata said.
+  std::map<view::TopicPartition, NodeId> leaders_;
+  base::MonoTime leaders_expire_{};
   std::size_t next_bootstrap_ = 0;
   std::optional<base::Error> silence_;  // How the last call ended, when nobody answered it.
   base::MonoTime rests_until_{};

@@ -79,8 +79,7 @@ Task<Result<std::shared_ptr<Connection>>> AdminClient::connection_to(Coordinator
   if (found.error_code != 0) {
     const auto code = static_cast<ErrorCode>(found.error_code);
     if (lookup_code != nullptr) *lookup_code = code;
-    co_return fail(is_asked_again(found.error_code) ? Errc::kUnavailable : Errc::kConflict,
-                   fmt::format("failed to find the coordinator of {}: {}", name, error_message(code)));
+    co_return fail(response_error(code).context("failed to find the coordinator of " + name));
   }
   co_return co_await connection_at({found.host, static_cast<std::uint16_t>(found.port)}, deadline);
 }

@@ -77,9 +77,7 @@ Task<Result<DescribeLogDirsResponse>> AdminClient::describe_log_dirs(NodeId brok
 }
 
 Task<Result<ListGroupsResponse>> AdminClient::list_groups(ListGroupsRequest request) {
-  MetadataRequest metadata_request;
-  metadata_request.topics.emplace();
-  const auto cluster = co_await metadata(std::move(metadata_request));
+  const auto cluster = co_await metadata({});
   if (!cluster) co_return fail(cluster.error());
   ListGroupsResponse merged;
   for (const auto& broker : cluster->brokers) {

@@ -2,7 +2,7 @@
 // transactions, and what only Kafka's tools ask.
 #include "kafka/client/admin_call.h"
 #include "kafka/client/admin_client.h"
-#include "kafka/client/fetch_by_name.h"
+#include "kafka/client/by_name.h"
 #include "kafka/messages/api_versions_request.h"
 #include "kafka/messages/api_versions_response.h"
 #include "kafka/messages/delete_records_request.h"
@@ -18,16 +18,12 @@
 #include "kafka/messages/init_producer_id_response.h"
 #include "kafka/messages/list_transactions_request.h"
 #include "kafka/messages/list_transactions_response.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
 #include "kafka/messages/write_txn_markers_request.h"
 #include "kafka/messages/write_txn_markers_response.h"
 
 namespace penstock::kafka {
 
 using aio::Task;
-using base::Errc;
-using base::fail;
 using base::Result;
 
 // It is about one partition, which may have another leader by now.
@@ -45,29 +41,6 @@ std::optional<std::int16_t> retriable_failure(const DeleteRecordsResponse& respo
     if (const auto code = all_failed(topic.partitions)) return code;
   }
   return std::nullopt;
-}
-
-Task<Result<std::shared_ptr<Connection>>> AdminClient::connection_to(LeaderOf where,
-                                                                     base::MonoTime deadline) {
-  MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  request.topics->emplace_back().name = where.topic;
-  const auto response = co_await try_once(kNoNode, std::move(request), deadline);
-  if (!response) co_return fail(response.error());
-  remember_brokers(*response);
-  const std::string name = fmt::format("partition {}-{}", where.topic, where.partition);
-  for (const auto& topic : response->topics) {
-    if (topic.error_code != 0 && topic.error_code != to_wire(ErrorCode::kUnknownTopicOrPartition)) {
-      co_return fail(is_asked_again(topic.error_code) ? Errc::kUnavailable : Errc::kConflict,
-                     fmt::format("{}: {}", name, error_message(static_cast<ErrorCode>(topic.error_code))));
-    }
-    for (const auto& one : topic.partitions) {
-      if (one.partition_index != where.partition) continue;
-      if (one.leader_id < 0) co_return fail(Errc::kUnavailable, name + " has no leader");
-      co_return co_await connection_to(NodeId(one.leader_id), deadline);
-    }
-  }
-  co_return fail(Errc::kNotFound, "there is no " + name);
 }
 
 template <typename Request>
@@ -93,7 +66,7 @@ template Task<Result<WriteTxnMarkersResponse>> AdminClient::ask_leader(std::stri
                                                                        WriteTxnMarkersRequest);
 template Task<Result<DeleteRecordsResponse>> AdminClient::ask_leader(std::string, std::int32_t,
                                                                      DeleteRecordsRequest);
-template Task<Result<FetchResponse>> AdminClient::ask_leader(std::string, std::int32_t, FetchByName);
+template Task<Result<FetchResponse>> AdminClient::ask_leader(std::string, std::int32_t, ByName<FetchRequest>);
 template Task<Result<ApiVersionsResponse>> AdminClient::ask_broker(NodeId, ApiVersionsRequest);
 template Task<Result<ElectLeadersResponse>> AdminClient::ask_broker(NodeId, ElectLeadersRequest);
 template Task<Result<DescribeProducersResponse>> AdminClient::ask_broker(NodeId, DescribeProducersRequest);

@@ -1,8 +1,9 @@
-// The versions of a request about a group in which topics go by name; from version 10 on they have ids.
+// The versions of a request in which topics go by name. Later versions have topic IDs.
 //
 // Threads: values.
 #pragma once
 
+#include "kafka/messages/fetch_request.h"
 #include "kafka/messages/offset_commit_request.h"
 #include "kafka/messages/offset_fetch_request.h"
 
@@ -15,6 +16,10 @@ template <>
 struct ByName<OffsetFetchRequest> : OffsetFetchRequest {
   static constexpr std::int16_t kLowestVersion = 8;
   static constexpr std::int16_t kHighestVersion = 9;
+};
+template <>
+struct ByName<FetchRequest> : FetchRequest {
+  static constexpr std::int16_t kHighestVersion = 12;
 };
 template <>
 struct ByName<OffsetCommitRequest> : OffsetCommitRequest {

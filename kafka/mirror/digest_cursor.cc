@@ -26,11 +26,9 @@ aio::Task<base::Result<>> DigestCursor::fill() {
 aio::Task<base::Result<>> DigestCursor::read_on() {
   for (int fetches = 0; needs_fill();) {
     const std::int64_t before = position_;
-    kafka::BatchCursor cursor(fetched_.records.bytes);
-    CO_TRY_ASSIGN(const auto batch, cursor.next());
+    CO_TRY_ASSIGN(const auto batch, batches_.next());
     if (batch) {
       CO_TRY(take(*batch));
-      fetched_.records.bytes = fetched_.records.bytes.subspan(cursor.position());
     } else if (fetches++ < kEmptyFetchesMax) {
       CO_TRY(co_await fetch());
     } else {
@@ -46,18 +44,19 @@ aio::Task<base::Result<>> DigestCursor::read_on() {
 aio::Task<base::Result<>> DigestCursor::fetch() {
   // Only a read_committed fetch lists the aborted transactions, but it ends at the last stable offset.
   if (key_seed_ && position_ >= last_stable_) {
-    CO_TRY_ASSIGN(last_stable_, co_await log_.batches.list_offset(LogBound::kLastStable));
+    CO_TRY_ASSIGN(last_stable_, co_await log_.batches.list_offset(kafka::LogBound::kLastStable));
   }
   is_stable_ = position_ < last_stable_;
   fetched_ = {};
-  aborting_producers_.clear();
+  batches_ = kafka::CommittedCursor();
   auto fetched = co_await log_.batches.fetch(position_, is_stable_);
   if (fetched) {
     if (gaps_.accepts(position_, fetched->records.bytes)) fetched_ = std::move(*fetched);
+    batches_ = fetched_.cursor();
     co_return base::Result<>{};
   }
   if (fetched.error().code() != base::Errc::kOutOfRange) co_return base::fail(fetched.error());
-  CO_TRY_ASSIGN(const std::int64_t start, co_await log_.batches.list_offset(LogBound::kStart));
+  CO_TRY_ASSIGN(const std::int64_t start, co_await log_.batches.list_offset(kafka::LogBound::kStart));
   log_.start = std::max(log_.start, start);
   if (start > position_) open_producers_.clear();
   position_ = std::max(position_, start);
@@ -72,19 +71,14 @@ base::Result<> DigestCursor::take(const kafka::RecordBatchView& batch) {
   TRY_ASSIGN(records_, digest_records(batch, key_seed_));
   next_ = 0;
 
-  auto& aborted = fetched_.aborted;
-  for (; !aborted.empty() && aborted.begin()->first <= batch.last_offset().value();
-       aborted.erase(aborted.begin()))
-    aborting_producers_.insert(aborted.begin()->second);
   const std::int64_t producer = batch.producer_id().value();
-  if (!records_.empty() && records_.front().is_abort_marker) aborting_producers_.erase(producer);
   is_marker_ = batch.is_control();
   outcome_ = Outcome::kCommitted;
   transactional_producer_.reset();
   if (key_seed_ && batch.is_transactional()) {
     transactional_producer_ = base::saturating_sub(producer, log_.producer_id_shift);
     if (!is_stable_) outcome_ = Outcome::kUndecided;
-    if (aborting_producers_.contains(producer)) outcome_ = Outcome::kAborted;
+    if (batches_.is_aborted()) outcome_ = Outcome::kAborted;
   }
 
   std::erase_if(records_, [this](const RecordDigest& record) {

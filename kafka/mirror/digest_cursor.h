@@ -12,14 +12,14 @@
 #include <string_view>
 #include <vector>
 
-#include "kafka/mirror/batch_source.h"
+#include "kafka/client/partition_reader.h"
 #include "kafka/mirror/gap_check.h"
 #include "kafka/mirror/record_digest.h"
 
 namespace penstock::mirror {
 
 struct ComparedLog {
-  const BatchSource& batches;
+  const kafka::BatchSource& batches;
   std::string_view name;
   std::int64_t producer_id_shift = 0;
   std::int64_t start = 0;  // A cursor raises this if retention overtakes it.
@@ -62,9 +62,9 @@ class DigestCursor {
   GapCheck gaps_;
 
   // These describe the current response.
-  FetchedBatches fetched_;
+  kafka::FetchedBatches fetched_;
+  kafka::CommittedCursor batches_;
   bool is_stable_ = false;
-  std::set<std::int64_t> aborting_producers_;
 
   // These describe the current batch.
   std::vector<RecordDigest> records_;

@@ -5,12 +5,11 @@
 
 #include <fmt/format.h>
 
+#include "kafka/client/configs.h"
+#include "kafka/client/partition_reader.h"
 #include "kafka/error_codes.h"
-#include "kafka/messages/describe_configs_request.h"
-#include "kafka/messages/describe_configs_response.h"
 #include "kafka/messages/incremental_alter_configs_request.h"
 #include "kafka/messages/incremental_alter_configs_response.h"
-#include "kafka/mirror/partition_reader.h"
 #include "kafka/mirror_configs.h"
 
 namespace penstock::mirror {
@@ -35,7 +34,7 @@ aio::Task<base::Result<>> alter_configs(kafka::AdminClient& admin, std::int8_t t
       co_return base::fail(
           base::Errc::kPermissionDenied,
           "changing a mirror requires the permissions AlterConfigs and ClusterAction on the cluster");
-    CO_TRY(check_error_code(row.error_code, row.error_message));
+    CO_TRY(kafka::check_error_code(row.error_code, row.error_message));
   }
   co_return base::Result<>{};
 }
@@ -43,17 +42,13 @@ aio::Task<base::Result<>> alter_configs(kafka::AdminClient& admin, std::int8_t t
 }  // namespace
 
 aio::Task<base::Result<std::map<std::string, std::string>>> read_specs(kafka::AdminClient& admin) {
-  kafka::DescribeConfigsRequest request;
-  request.resources.push_back(
-      {.resource_type = kafka::kResourceBroker, .resource_name = "", .configuration_keys = std::nullopt});
-  CO_TRY_ASSIGN(const auto response, co_await admin.describe_configs(std::move(request)));
+  CO_TRY_ASSIGN(const auto found,
+                co_await view::describe_configs(admin, {.owner = view::ConfigOwner::kBroker, .names = {""}}));
+  if (found[0].error) co_return base::fail(*found[0].error);
   std::map<std::string, std::string> specs;
-  for (const auto& result : response.results) {
-    CO_TRY(check_error_code(result.error_code, result.error_message));
-    for (const auto& config : result.configs) {
-      if (!config.name.starts_with(kafka::kMirrorSpecPrefix)) continue;
+  for (const view::Config& config : found[0].configs) {
+    if (config.name.starts_with(kafka::kMirrorSpecPrefix))
       specs[config.name.substr(kafka::kMirrorSpecPrefix.size())] = config.value.value_or("");
-    }
   }
   co_return specs;
 }
@@ -79,11 +74,11 @@ aio::Task<base::Result<>> restart_topic(kafka::AdminClient& admin, std::string t
 }
 
 aio::Task<base::Result<MirrorStates>> read_states(kafka::AdminClient& admin) {
-  PartitionReader reader(admin, std::string(kafka::kMirrorStateTopic), 0);
-  const auto end = co_await reader.list_offset(LogBound::kEnd);
+  kafka::PartitionReader reader(admin, {std::string(kafka::kMirrorStateTopic), 0});
+  const auto end = co_await reader.list_offset(kafka::LogBound::kEnd);
   if (end ? *end == 0 : end.error().code() == base::Errc::kNotFound) co_return MirrorStates{};
   if (!end) co_return base::fail(end.error());
-  CO_TRY_ASSIGN(const FetchedBatches fetched, co_await reader.fetch(*end - 1, false));
+  CO_TRY_ASSIGN(const kafka::FetchedBatches fetched, co_await reader.fetch(*end - 1, false));
   if (fetched.records.bytes.empty())
     co_return base::fail(base::Errc::kUnavailable, "the leader of __penstock_mirror has returned no record");
   co_return decode_states(fetched.records.bytes);

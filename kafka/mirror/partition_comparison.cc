@@ -14,15 +14,16 @@ namespace {
 
 class PartitionComparison {
  public:
-  PartitionComparison(const BatchSource& source, const BatchSource& copy, const ComparisonOptions& options)
+  PartitionComparison(const kafka::BatchSource& source, const kafka::BatchSource& copy,
+                      const ComparisonOptions& options)
       : logs_{{{source, "source"}, {copy, "copy", kCopiedProducerIdShift}}}, options_(options) {}
 
   aio::Task<base::Result<Comparison>> run() {
     // The copy's offsets are read first, so they cannot be beyond the source's unless it has lost records.
-    CO_TRY_ASSIGN(logs_[kCopy].start, co_await list_offset(kCopy, LogBound::kStart));
-    CO_TRY_ASSIGN(const std::int64_t copy_end, co_await list_offset(kCopy, LogBound::kEnd));
-    CO_TRY_ASSIGN(logs_[kSource].start, co_await list_offset(kSource, LogBound::kStart));
-    CO_TRY_ASSIGN(source_end_, co_await list_offset(kSource, LogBound::kEnd));
+    CO_TRY_ASSIGN(logs_[kCopy].start, co_await list_offset(kCopy, kafka::LogBound::kStart));
+    CO_TRY_ASSIGN(const std::int64_t copy_end, co_await list_offset(kCopy, kafka::LogBound::kEnd));
+    CO_TRY_ASSIGN(logs_[kSource].start, co_await list_offset(kSource, kafka::LogBound::kStart));
+    CO_TRY_ASSIGN(source_end_, co_await list_offset(kSource, kafka::LogBound::kEnd));
     end_ = std::min(copy_end, options_.fork_offset.value_or(INT64_MAX));
     from_ = end_ - std::min(end_, options_.count);
     if (source_end_ < end_)
@@ -47,7 +48,7 @@ class PartitionComparison {
   static constexpr std::size_t kSource = 0;
   static constexpr std::size_t kCopy = 1;
 
-  aio::Task<base::Result<std::int64_t>> list_offset(std::size_t side, LogBound bound) const {
+  aio::Task<base::Result<std::int64_t>> list_offset(std::size_t side, kafka::LogBound bound) const {
     return logs_[side].batches.list_offset(bound);
   }
   std::int64_t common_start() const { return std::max(logs_[kSource].start, logs_[kCopy].start); }
@@ -126,7 +127,7 @@ class PartitionComparison {
     for (const std::size_t side : {kCopy, kSource}) {
       CO_TRY(co_await read_latest(side, common_start(), end_, keys));
       // The end is listed only now, so that it includes every record that has caused a removal meanwhile.
-      CO_TRY_ASSIGN(const std::int64_t end, co_await list_offset(side, LogBound::kEnd));
+      CO_TRY_ASSIGN(const std::int64_t end, co_await list_offset(side, kafka::LogBound::kEnd));
       CO_TRY(co_await read_latest(side, end_, end, keys));
       if (side == kSource) source_end_ = std::max(source_end_, end);
     }
@@ -153,7 +154,7 @@ class PartitionComparison {
   // Until its promotion, a copy deletes only what its source has deleted.
   aio::Task<base::Result<>> compare_starts() {
     if (logs_[kCopy].start <= logs_[kSource].start) co_return base::Result<>{};
-    CO_TRY_ASSIGN(const std::int64_t start, co_await list_offset(kSource, LogBound::kStart));
+    CO_TRY_ASSIGN(const std::int64_t start, co_await list_offset(kSource, kafka::LogBound::kStart));
     result_.not_compared =
         std::max<std::int64_t>(std::min(logs_[kCopy].start, end_) - std::max(start, from_), 0);
     if (result_.not_compared > 0 && !options_.fork_offset)
@@ -164,10 +165,10 @@ class PartitionComparison {
 
   // This finds a transaction whose marker the copy has missed, and the source has removed since.
   aio::Task<base::Result<>> compare_last_stable() {
-    CO_TRY_ASSIGN(const std::int64_t ours, co_await list_offset(kCopy, LogBound::kLastStable));
+    CO_TRY_ASSIGN(const std::int64_t ours, co_await list_offset(kCopy, kafka::LogBound::kLastStable));
     if (ours >= end_) co_return base::Result<>{};
-    CO_TRY_ASSIGN(const std::int64_t theirs, co_await list_offset(kSource, LogBound::kLastStable));
-    CO_TRY_ASSIGN(source_end_, co_await list_offset(kSource, LogBound::kEnd));
+    CO_TRY_ASSIGN(const std::int64_t theirs, co_await list_offset(kSource, kafka::LogBound::kLastStable));
+    CO_TRY_ASSIGN(source_end_, co_await list_offset(kSource, kafka::LogBound::kEnd));
     if (source_end_ <= end_ && std::max(ours, common_start()) < theirs)
       result_.difference = fmt::format("only the copy has an open transaction at offset {}", ours);
     co_return base::Result<>{};
@@ -183,7 +184,8 @@ class PartitionComparison {
 
 }  // namespace
 
-aio::Task<base::Result<Comparison>> compare_partition(const BatchSource& source, const BatchSource& copy,
+aio::Task<base::Result<Comparison>> compare_partition(const kafka::BatchSource& source,
+                                                      const kafka::BatchSource& copy,
                                                       ComparisonOptions options) {
   PartitionComparison comparison(source, copy, options);
   co_return co_await comparison.run();

@@ -12,7 +12,7 @@
 #include <string>
 
 #include "base/keyed_hash.h"
-#include "kafka/mirror/batch_source.h"
+#include "kafka/client/partition_reader.h"
 
 namespace penstock::mirror {
 
@@ -32,7 +32,8 @@ struct Comparison {
   std::optional<std::string> difference{};  // The comparison ends at the first one.
 };
 
-aio::Task<base::Result<Comparison>> compare_partition(const BatchSource& source, const BatchSource& copy,
+aio::Task<base::Result<Comparison>> compare_partition(const kafka::BatchSource& source,
+                                                      const kafka::BatchSource& copy,
                                                       ComparisonOptions options);
 
 }  // namespace penstock::mirror

@@ -3,18 +3,21 @@
 // Threads: pure functions.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <string_view>
+#include <vector>
 
-#include "base/error.h"
+#include "kafka/client/cluster.h"
+#include "operator/admin/topic_admin.h"
 
 namespace penstock::reconcile {
 
-// Success, or the broker's refusal with its code and words (topic_admin.h says which code is which error).
-base::Result<> check_answer(std::int16_t code, const std::optional<std::string>& message);
+// A condition's message starts with the name of the error code, so that a search for it finds the resource.
+inline base::Result<> check_answer(std::int16_t code, const std::optional<std::string>& message) {
+  if (code == 0) return {};
+  return base::fail(
+      kafka::response_error(code, message).context(kafka::error_name(static_cast<kafka::ErrorCode>(code))));
+}
 
-base::Error no_answer(std::string_view call);
+// Returns the partitions by index, without their reassignments.
+std::vector<PartitionState> layout_of(view::Topic topic);
 
 }  // namespace penstock::reconcile

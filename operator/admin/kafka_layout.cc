@@ -1,6 +1,4 @@
 // The calls of KafkaTopicAdmin that see and move replicas.
-#include "operator/admin/kafka_layout.h"
-
 #include <algorithm>
 
 #include "kafka/error_codes.h"
@@ -10,7 +8,6 @@
 #include "kafka/messages/elect_leaders_response.h"
 #include "kafka/messages/list_partition_reassignments_request.h"
 #include "kafka/messages/list_partition_reassignments_response.h"
-#include "kafka/messages/metadata_request.h"
 #include "kafka/messages/unregister_broker_request.h"
 #include "kafka/messages/unregister_broker_response.h"
 #include "operator/admin/kafka_answers.h"
@@ -39,16 +36,11 @@ Result<> check_reassignments(const kafka::AlterPartitionReassignmentsResponse& r
 
 }  // namespace
 
-std::vector<PartitionState> layout_of(const kafka::MetadataResponse::MetadataResponseTopic& topic) {
-  std::vector<PartitionState> layout(topic.partitions.size());
-  for (const auto& row : topic.partitions) {
-    // Kafka names all partitions of a topic, in any order.
-    if (row.partition_index < 0 || static_cast<std::size_t>(row.partition_index) >= layout.size()) continue;
-    PartitionState& partition = layout[static_cast<std::size_t>(row.partition_index)];
-    partition.leader = row.leader_id;
-    partition.replicas = row.replica_nodes;
-    partition.isr = row.isr_nodes;
-  }
+std::vector<PartitionState> layout_of(view::Topic topic) {
+  std::vector<PartitionState> layout;
+  layout.reserve(topic.partitions.size());
+  for (view::Partition& one : topic.partitions)
+    layout.push_back({one.leader.value_or(-1), std::move(one.replicas), std::move(one.in_sync)});
   return layout;
 }
 
@@ -70,22 +62,20 @@ aio::Task<Result<Moves>> KafkaTopicAdmin::list_moves() {
 }
 
 aio::Task<Result<ClusterLayout>> KafkaTopicAdmin::describe_layout() {
-  kafka::MetadataRequest request;
-  request.topics = std::nullopt;
-  request.allow_auto_topic_creation = false;
   // Before and after: a move that ends in between would leave the replicas of its middle, and no move.
   CO_TRY_ASSIGN(const auto moves_before, co_await list_moves());
-  CO_TRY_ASSIGN(const auto response, co_await client_.metadata(std::move(request)));
+  CO_TRY_ASSIGN(view::Cluster cluster, co_await view::describe_topics(client_, {}));
   CO_TRY_ASSIGN(Moves moves, co_await list_moves());
   for (const auto& [topic, partitions] : moves_before) {
     moves[topic].insert(partitions.begin(), partitions.end());
   }
   ClusterLayout layout;
-  for (const auto& broker : response.brokers) {
-    layout.brokers.push_back({broker.node_id, broker.rack.value_or("")});
+  for (const view::Broker& broker : cluster.brokers) {
+    if (!broker.is_fenced) layout.brokers.push_back({broker.id, broker.rack});
   }
-  for (const auto& topic : response.topics) {
-    if (topic.error_code == 0 && topic.name) layout.topics[*topic.name] = layout_of(topic);
+  for (view::Topic& topic : cluster.topics) {
+    std::vector<PartitionState>& partitions = layout.topics[topic.name];
+    partitions = layout_of(std::move(topic));
   }
   for (const auto& [name, partitions] : moves) {
     const auto topic = layout.topics.find(name);

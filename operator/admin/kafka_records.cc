@@ -1,8 +1,6 @@
-#include <set>
-
+#include "kafka/client/partition_reader.h"
 #include "kafka/messages/produce_request.h"
 #include "kafka/messages/produce_response.h"
-#include "kafka/mirror/partition_reader.h"
 #include "kafka/record_batch_builder.h"
 #include "operator/admin/kafka_answers.h"
 #include "operator/admin/kafka_topic_admin.h"
@@ -12,44 +10,32 @@ namespace {
 
 constexpr std::size_t kReplayedBatchBytesMax = 16 << 20;
 
-base::Result<> replay_batch(const kafka::RecordBatchView& batch, const RecordVisitor& visit) {
-  kafka::Decompressor decompressor;
-  TRY_ASSIGN(const base::ByteSpan bytes, batch.records(decompressor, kReplayedBatchBytesMax));
-  kafka::RecordCursor cursor(batch, bytes);
-  for (kafka::Record record; cursor.next(record);) {
-    if (record.key) TRY(visit(base::as_text(*record.key), record.value.transform(base::as_text)));
-  }
-  if (cursor.failed()) return base::fail(base::Errc::kCorrupt, cursor.failure());
-  return {};
-}
-
 // Returns the offset that follows the last complete batch, or 0 if there is none.
-base::Result<std::int64_t> replay_committed(const mirror::FetchedBatches& fetched,
+base::Result<std::int64_t> replay_committed(const kafka::FetchedBatches& fetched,
                                             const RecordVisitor& visit) {
   std::int64_t next = 0;
-  std::set<std::int64_t> aborting;
-  auto aborted = fetched.aborted.begin();
-  for (kafka::BatchCursor cursor(fetched.records.bytes);;) {
+  kafka::Decompressor decompressor;
+  for (kafka::CommittedCursor cursor = fetched.cursor();;) {
     TRY_ASSIGN(const auto batch, cursor.next());
     if (!batch) return next;
     if (!batch->is_crc_valid()) return base::fail(base::Errc::kCorrupt, "a batch has an invalid CRC");
     next = batch->next_offset().value();
-    for (; aborted != fetched.aborted.end() && aborted->first < next; ++aborted)
-      aborting.insert(aborted->second);
-    if (batch->is_control()) {
-      aborting.erase(batch->producer_id().value());
-    } else if (!aborting.contains(batch->producer_id().value())) {
-      TRY(replay_batch(*batch, visit));
-    }
+    if (batch->is_control() || cursor.is_aborted()) continue;
+    base::Result<> visited;
+    TRY(kafka::visit_records(*batch, decompressor, kReplayedBatchBytesMax, [&](const kafka::Record& record) {
+      if (record.key) visited = visit(base::as_text(*record.key), record.value.transform(base::as_text));
+      return visited.has_value();
+    }));
+    TRY(visited);
   }
 }
 
 }  // namespace
 
 aio::Task<base::Result<>> KafkaTopicAdmin::replay_records(std::string topic, RecordVisitor visit) {
-  const mirror::PartitionReader reader(client_, topic, 0);
-  CO_TRY_ASSIGN(std::int64_t offset, co_await reader.list_offset(mirror::LogBound::kStart));
-  CO_TRY_ASSIGN(const std::int64_t end, co_await reader.list_offset(mirror::LogBound::kEnd));
+  const kafka::PartitionReader reader(client_, {topic, 0});
+  CO_TRY_ASSIGN(std::int64_t offset, co_await reader.list_offset(kafka::LogBound::kStart));
+  CO_TRY_ASSIGN(const std::int64_t end, co_await reader.list_offset(kafka::LogBound::kEnd));
   while (offset < end) {
     CO_TRY_ASSIGN(const auto fetched, co_await reader.fetch(offset, true));
     CO_TRY_ASSIGN(const std::int64_t next, replay_committed(fetched, visit));
@@ -80,7 +66,7 @@ aio::Task<base::Result<>> KafkaTopicAdmin::append_records(std::string topic, Key
   CO_TRY_ASSIGN(const auto response,
                 co_await client_.ask_broker(kafka::NodeId(state->layout[0].leader), std::move(request)));
   if (response.responses.empty() || response.responses[0].partition_responses.empty())
-    co_return base::fail(no_answer("Produce"));
+    co_return base::fail(kafka::missing_result("Produce"));
   const auto& result = response.responses[0].partition_responses[0];
   co_return check_answer(result.error_code, result.error_message);
 }

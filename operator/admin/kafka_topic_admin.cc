@@ -1,7 +1,6 @@
 #include "operator/admin/kafka_topic_admin.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "base/uuid.h"
@@ -10,8 +9,6 @@
 #include "kafka/messages/create_partitions_response.h"
 #include "kafka/messages/delete_topics_request.h"
 #include "kafka/messages/delete_topics_response.h"
-#include "kafka/messages/describe_configs_request.h"
-#include "kafka/messages/describe_configs_response.h"
 #include "kafka/messages/incremental_alter_configs_request.h"
 #include "kafka/messages/incremental_alter_configs_response.h"
 #include "operator/admin/kafka_answers.h"
@@ -26,9 +23,6 @@ using base::fail;
 using base::Result;
 using kafka::ErrorCode;
 
-constexpr std::int8_t kSourceDynamicBroker = 2;
-constexpr std::int8_t kSourceDynamicDefaultBroker = 3;
-
 kafka::AdminClientOptions options_for(std::vector<kafka::Endpoint> bootstrap) {
   kafka::AdminClientOptions options;
   options.bootstrap = std::move(bootstrap);
@@ -40,16 +34,6 @@ kafka::AdminClientOptions options_for(std::vector<kafka::Endpoint> bootstrap) {
   options.rest_after_silence = base::seconds(2);
   options.waits_for_mutation_quota = false;
   return options;
-}
-
-// Those that are set at one of the places where a config may be.
-Configs set_at(std::optional<std::int8_t> source,
-               const kafka::DescribeConfigsResponse::DescribeConfigsResult& result) {
-  Configs configs;
-  for (const auto& row : result.configs) {
-    if ((!source || row.config_source == *source) && row.value) configs[row.name] = *row.value;
-  }
-  return configs;
 }
 
 }  // namespace
@@ -67,25 +51,14 @@ KafkaTopicAdmin::KafkaTopicAdmin(aio::Reactor& reactor, aio::Transport& transpor
 
 aio::Task<> KafkaTopicAdmin::stop() { co_await client_.stop(); }
 
-aio::Task<Result<kafka::DescribeConfigsResponse>> KafkaTopicAdmin::describe_configs(
-    std::int8_t resource_type, std::vector<std::string> names, std::optional<std::vector<std::string>> keys) {
-  kafka::DescribeConfigsRequest request;
-  for (std::string& name : names) {
-    kafka::DescribeConfigsRequest::DescribeConfigsResource resource;
-    resource.resource_type = resource_type;
-    resource.resource_name = std::move(name);
-    resource.configuration_keys = keys;
-    request.resources.push_back(std::move(resource));
+aio::Task<Result<std::vector<view::Configs>>> KafkaTopicAdmin::describe_configs(view::ConfigQuery query) {
+  CO_TRY_ASSIGN(auto all, co_await view::describe_configs(client_, std::move(query)));
+  if (all.size() > 1)
+    std::erase_if(all, [](const auto& one) { return one.code == ErrorCode::kUnknownTopicOrPartition; });
+  for (const view::Configs& one : all) {
+    if (one.error) co_return fail(*one.error);
   }
-  CO_TRY_ASSIGN(auto response, co_await client_.describe_configs(std::move(request)));
-  if (response.results.size() < names.size()) co_return fail(no_answer("DescribeConfigs"));
-  for (const auto& result : response.results) {
-    // A topic that has been deleted meanwhile has no configs.
-    if (names.size() > 1 && result.error_code == kafka::to_wire(ErrorCode::kUnknownTopicOrPartition))
-      continue;
-    CO_TRY(check_answer(result.error_code, result.error_message));
-  }
-  co_return response;
+  co_return all;
 }
 
 aio::Task<std::vector<Result<>>> KafkaTopicAdmin::alter_each(std::vector<Alteration> rows) {
@@ -115,7 +88,7 @@ aio::Task<std::vector<Result<>>> KafkaTopicAdmin::alter_each(std::vector<Alterat
       return one.resource_type == row.resource_type && one.resource_name == row.name;
     });
     answers.push_back(done == response->responses.end()
-                          ? fail(no_answer("IncrementalAlterConfigs"))
+                          ? fail(kafka::missing_result("IncrementalAlterConfigs"))
                           : check_answer(done->error_code, done->error_message));
   }
   co_return answers;
@@ -144,7 +117,7 @@ aio::Task<Result<>> KafkaTopicAdmin::set_partitions(std::string topic, std::int3
   request.topics.push_back(std::move(row));
   request.timeout_ms = kServerTimeoutMs;
   CO_TRY_ASSIGN(const auto response, co_await client_.create_partitions(std::move(request)));
-  if (response.results.empty()) co_return fail(no_answer("CreatePartitions"));
+  if (response.results.empty()) co_return fail(kafka::missing_result("CreatePartitions"));
   co_return check_answer(response.results[0].error_code, response.results[0].error_message);
 }
 
@@ -156,30 +129,29 @@ aio::Task<Result<>> KafkaTopicAdmin::remove(std::string topic_id) {
   request.topics.push_back(std::move(row));
   request.timeout_ms = kServerTimeoutMs;
   CO_TRY_ASSIGN(const auto response, co_await client_.delete_topics(std::move(request)));
-  if (response.responses.empty()) co_return fail(no_answer("DeleteTopics"));
+  if (response.responses.empty()) co_return fail(kafka::missing_result("DeleteTopics"));
   const auto& row_done = response.responses[0];
   if (row_done.error_code == kafka::to_wire(ErrorCode::kUnknownTopicId)) co_return Result<>();
   co_return check_answer(row_done.error_code, row_done.error_message);
 }
 
 aio::Task<Result<ConfigKinds>> KafkaTopicAdmin::describe_kinds(std::int32_t broker) {
-  CO_TRY_ASSIGN(const auto response,
-                co_await describe_configs(kafka::kResourceBroker, {std::to_string(broker)}, std::nullopt));
+  CO_TRY_ASSIGN(const auto all,
+                co_await describe_configs({view::ConfigOwner::kBroker, {std::to_string(broker)}}));
   ConfigKinds kinds;
-  for (const auto& row : response.results[0].configs) {
-    kinds[row.name] = {static_cast<base::ConfigType>(row.config_type), row.read_only};
-  }
+  for (const view::Config& row : all[0].configs)
+    kinds[row.name] = {static_cast<base::ConfigType>(row.type), row.is_read_only};
   co_return kinds;
 }
 
 aio::Task<Result<Configs>> KafkaTopicAdmin::describe_defaults() {
-  CO_TRY_ASSIGN(const auto response, co_await describe_configs(kafka::kResourceBroker, {""}, std::nullopt));
-  co_return set_at(kSourceDynamicDefaultBroker, response.results[0]);
+  CO_TRY_ASSIGN(const auto all, co_await describe_configs({view::ConfigOwner::kBroker, {""}}));
+  co_return all[0].values(view::ConfigSource::kCluster);
 }
 
 aio::Task<Result<std::map<std::string, Configs>>> KafkaTopicAdmin::describe_topic_configs(
     std::vector<std::string> topics, std::vector<std::string> keys) {
-  return describe_topic_configs_at(kafka::kSourceDynamicTopic, std::move(topics), std::move(keys));
+  return describe_topic_configs_at(view::ConfigSource::kTopic, std::move(topics), std::move(keys));
 }
 
 aio::Task<Result<std::map<std::string, Configs>>> KafkaTopicAdmin::describe_effective_configs(
@@ -188,14 +160,13 @@ aio::Task<Result<std::map<std::string, Configs>>> KafkaTopicAdmin::describe_effe
 }
 
 aio::Task<Result<std::map<std::string, Configs>>> KafkaTopicAdmin::describe_topic_configs_at(
-    std::optional<std::int8_t> source, std::vector<std::string> topics, std::vector<std::string> keys) {
+    std::optional<view::ConfigSource> source, std::vector<std::string> topics,
+    std::vector<std::string> keys) {
   std::map<std::string, Configs> found;
-  if (topics.empty()) co_return found;
-  CO_TRY_ASSIGN(const auto response,
-                co_await describe_configs(kafka::kResourceTopic, std::move(topics), std::move(keys)));
-  for (const auto& result : response.results) {
-    Configs configs = set_at(source, result);
-    if (!configs.empty()) found[result.resource_name] = std::move(configs);
+  CO_TRY_ASSIGN(const auto all,
+                co_await describe_configs({.names = std::move(topics), .keys = std::move(keys)}));
+  for (const view::Configs& one : all) {
+    if (Configs configs = one.values(source); !configs.empty()) found[one.name] = std::move(configs);
   }
   co_return found;
 }
@@ -203,17 +174,10 @@ aio::Task<Result<std::map<std::string, Configs>>> KafkaTopicAdmin::describe_topi
 aio::Task<Result<std::map<std::int32_t, Configs>>> KafkaTopicAdmin::describe_broker_configs(
     std::vector<std::int32_t> brokers, std::vector<std::string> keys) {
   std::map<std::int32_t, Configs> found;
-  if (brokers.empty()) co_return found;
-  std::vector<std::string> names;
-  for (const std::int32_t broker : brokers) names.push_back(std::to_string(broker));
-  CO_TRY_ASSIGN(const auto response,
-                co_await describe_configs(kafka::kResourceBroker, std::move(names), std::move(keys)));
-  for (const auto& result : response.results) {
-    std::int32_t id = -1;
-    std::from_chars(result.resource_name.data(), result.resource_name.data() + result.resource_name.size(),
-                    id);
-    found[id] = set_at(kSourceDynamicBroker, result);
-  }
+  view::ConfigQuery query{.owner = view::ConfigOwner::kBroker, .keys = std::move(keys)};
+  for (const std::int32_t broker : brokers) query.names.push_back(std::to_string(broker));
+  CO_TRY_ASSIGN(const auto all, co_await describe_configs(std::move(query)));
+  for (std::size_t i = 0; i < all.size(); ++i) found[brokers[i]] = all[i].values(view::ConfigSource::kBroker);
   co_return found;
 }
 

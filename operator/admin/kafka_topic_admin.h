@@ -16,6 +16,7 @@
 #include "base/random.h"
 #include "kafka/client/access_admin.h"
 #include "kafka/client/admin_client.h"
+#include "kafka/client/configs.h"
 #include "operator/admin/together.h"
 #include "operator/admin/topic_admin.h"
 
@@ -71,13 +72,12 @@ class KafkaTopicAdmin final : public TopicAdmin {
   kafka::AccessAdmin& access() override { return access_; }
 
  private:
-  // `keys`: none for all.
-  aio::Task<base::Result<kafka::DescribeConfigsResponse>> describe_configs(
-      std::int8_t resource_type, std::vector<std::string> names,
-      std::optional<std::vector<std::string>> keys);
+  // A topic that has just been deleted is left out, unless it is the only one.
+  aio::Task<base::Result<std::vector<view::Configs>>> describe_configs(view::ConfigQuery query);
   // Returns the configs that are set at `source`, or at any source if it is unset.
   aio::Task<base::Result<std::map<std::string, Configs>>> describe_topic_configs_at(
-      std::optional<std::int8_t> source, std::vector<std::string> topics, std::vector<std::string> keys);
+      std::optional<view::ConfigSource> source, std::vector<std::string> topics,
+      std::vector<std::string> keys);
   using Described = base::Result<std::optional<TopicState>>;
   struct Alteration {
     std::int8_t resource_type = 0;

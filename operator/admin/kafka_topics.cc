@@ -1,20 +1,14 @@
 // The calls of KafkaTopicAdmin that see and make topics. Thousands come at once: each call has many of them.
 #include <algorithm>
-#include <charconv>
-#include <set>
 #include <utility>
 
+#include "kafka/client/configs.h"
 #include "kafka/config_error.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/create_topics_request.h"
 #include "kafka/messages/create_topics_response.h"
-#include "kafka/messages/describe_configs_request.h"
-#include "kafka/messages/describe_configs_response.h"
-#include "kafka/messages/metadata_request.h"
-#include "kafka/messages/metadata_response.h"
 #include "kafka/restore_configs.h"
 #include "operator/admin/kafka_answers.h"
-#include "operator/admin/kafka_layout.h"
 #include "operator/admin/kafka_topic_admin.h"
 
 namespace penstock::reconcile {
@@ -24,9 +18,9 @@ using base::fail;
 using base::Result;
 using kafka::ErrorCode;
 
-TopicState state_of(const kafka::MetadataResponse::MetadataResponseTopic& found) {
+TopicState state_of(const view::Topic& found) {
   TopicState state;
-  state.id = found.topic_id.to_string();
+  state.id = found.id.to_string();
   state.partitions = static_cast<std::int32_t>(found.partitions.size());
   state.layout = layout_of(found);
   for (const PartitionState& partition : state.layout) {
@@ -37,21 +31,16 @@ TopicState state_of(const kafka::MetadataResponse::MetadataResponseTopic& found)
   return state;
 }
 
-// From the answer's rows, which name every property that a topic has.
-template <typename Rows>
-void add_configs(const Rows& rows, TopicState& state) {
-  for (const auto& config : rows) {
-    if (!config.value) continue;
-    // Brokers report these two as defaults, so that other tools do not copy them. Pending deletions depend on
-    // them.
-    const bool is_origin =
-        config.name == kafka::kRestoreSourceConfig || config.name == kafka::kMirrorOriginConfig;
-    if (config.config_source == kafka::kSourceDynamicTopic || is_origin)
-      state.configs[config.name] = *config.value;
-    if (config.name == kafka::kTopicConfigError) state.config_error = *config.value;
-    if (config.name == "min.insync.replicas")
-      std::from_chars(config.value->data(), config.value->data() + config.value->size(), state.min_isr);
+void add_configs(const view::Configs& configs, TopicState& state) {
+  state.configs = configs.values(view::ConfigSource::kTopic);
+  // Brokers report these two as defaults, so that other tools do not copy them. Pending deletions depend on
+  // them.
+  for (const std::string_view name : {kafka::kRestoreSourceConfig, kafka::kMirrorOriginConfig}) {
+    if (const view::Config* origin = configs.find(name); origin != nullptr && origin->value)
+      state.configs[origin->name] = *origin->value;
   }
+  state.config_error = configs.text(kafka::kTopicConfigError);
+  state.min_isr = static_cast<std::int32_t>(configs.number("min.insync.replicas").value_or(state.min_isr));
 }
 
 kafka::CreateTopicsRequest::CreatableTopic row_of(NewTopic topic) {
@@ -74,7 +63,11 @@ Result<TopicState> state_of(const kafka::CreateTopicsResponse::CreatableTopicRes
   state.id = made.topic_id.to_string();
   state.partitions = made.num_partitions;
   state.replication_factor = made.replication_factor;
-  if (made.configs) add_configs(*made.configs, state);
+  view::Configs configs;
+  for (std::size_t i = 0; made.configs && i < made.configs->size(); ++i)
+    configs.configs.push_back({{(*made.configs)[i].name, (*made.configs)[i].value}});
+  std::ranges::sort(configs.configs, {}, &view::Config::name);
+  add_configs(configs, state);
   return state;
 }
 
@@ -103,49 +96,24 @@ aio::Task<KafkaTopicAdmin::Described> KafkaTopicAdmin::describe(std::string topi
 }
 
 aio::Task<Result<TopicStates>> KafkaTopicAdmin::describe_topics(std::vector<std::string> topics) {
-  kafka::MetadataRequest request;
-  for (std::string& topic : topics) {
-    kafka::MetadataRequest::MetadataRequestTopic row;
-    row.name = std::move(topic);
-    request.topics->push_back(std::move(row));
-  }
-  request.allow_auto_topic_creation = false;
-  CO_TRY_ASSIGN(const auto response, co_await client_.metadata(std::move(request)));
-  if (response.topics.empty()) co_return fail(no_answer("Metadata"));
+  CO_TRY_ASSIGN(const view::Cluster cluster, co_await view::describe_topics(client_, {std::move(topics)}));
   TopicStates states;
-  std::vector<std::string> names;
-  for (const auto& found : response.topics) {
-    if (!found.name || found.error_code == kafka::to_wire(ErrorCode::kUnknownTopicOrPartition)) continue;
-    const auto answer = check_answer(found.error_code, std::nullopt);
-    states.insert_or_assign(*found.name, answer ? Result<TopicState>(state_of(found)) : fail(answer.error()));
-    if (answer) names.push_back(*found.name);
+  for (const auto& [name, code] : cluster.refused) {
+    if (code != ErrorCode::kUnknownTopicOrPartition)
+      states.emplace(name, fail(check_answer(kafka::to_wire(code), {}).error()));
   }
-  if (names.empty()) co_return states;
-  kafka::DescribeConfigsRequest configs;
-  for (const std::string& name : names) {
-    kafka::DescribeConfigsRequest::DescribeConfigsResource resource;
-    resource.resource_type = kafka::kResourceTopic;
-    resource.resource_name = name;
-    resource.configuration_keys = std::nullopt;
-    configs.resources.push_back(std::move(resource));
+  view::ConfigQuery query;
+  for (const view::Topic& topic : cluster.topics) query.names.push_back(topic.name);
+  CO_TRY_ASSIGN(const auto described, co_await view::describe_configs(client_, std::move(query)));
+  for (const view::Configs& configs : described) {
+    if (configs.code == ErrorCode::kUnknownTopicOrPartition) continue;  // It has just been deleted.
+    // Deletions depend on the configs, so a topic whose configs are unknown must not look like one without
+    // any.
+    Result<TopicState> state =
+        configs.error ? fail(*configs.error) : Result<TopicState>(state_of(*cluster.topic(configs.name)));
+    if (state) add_configs(configs, *state);
+    states.insert_or_assign(configs.name, std::move(state));
   }
-  CO_TRY_ASSIGN(const auto described, co_await client_.describe_configs(std::move(configs)));
-  std::set<std::string> undescribed(names.begin(), names.end());
-  for (const auto& result : described.results) {
-    undescribed.erase(result.resource_name);
-    const auto state = states.find(result.resource_name);
-    if (state == states.end() || !state->second) continue;
-    if (result.error_code == kafka::to_wire(ErrorCode::kUnknownTopicOrPartition)) {
-      states.erase(state);  // Deleted meanwhile.
-    } else if (const auto answer = check_answer(result.error_code, result.error_message); !answer) {
-      state->second = fail(answer.error());
-    } else {
-      add_configs(result.configs, *state->second);
-    }
-  }
-  // Deletions depend on the configs, so a missing result must not look like a topic that has none.
-  for (const std::string& name : undescribed)
-    states.insert_or_assign(name, fail(no_answer("DescribeConfigs")));
   co_return states;
 }
 
@@ -162,7 +130,8 @@ aio::Task<std::vector<Result<TopicState>>> KafkaTopicAdmin::create_each(std::vec
     }
     const auto made = std::ranges::find(response->topics, topic.name,
                                         &kafka::CreateTopicsResponse::CreatableTopicResult::name);
-    answers.push_back(made == response->topics.end() ? fail(no_answer("CreateTopics")) : state_of(*made));
+    answers.push_back(made == response->topics.end() ? fail(kafka::missing_result("CreateTopics"))
+                                                     : state_of(*made));
     if (answers.back()) answers.back()->configs = std::move(topic.configs);
   }
   co_return answers;
@@ -176,10 +145,10 @@ aio::Task<Result<Configs>> KafkaTopicAdmin::describe_topic_defaults() {
   request.validate_only = true;
   request.topics.push_back(row_of(NewTopic{"penstock-operator-defaults-probe", 1, 1, {}}));
   CO_TRY_ASSIGN(const auto response, co_await client_.create_topics(std::move(request)));
-  if (response.topics.empty()) co_return fail(no_answer("CreateTopics"));
+  if (response.topics.empty()) co_return fail(kafka::missing_result("CreateTopics"));
   const auto& result = response.topics.front();
   CO_TRY(check_answer(result.error_code, result.error_message));
-  if (!result.configs || result.configs->empty()) co_return fail(no_answer("CreateTopics"));
+  if (!result.configs || result.configs->empty()) co_return fail(kafka::missing_result("CreateTopics"));
   Configs defaults;
   for (const auto& config : *result.configs) {
     if (config.value) defaults[config.name] = *config.value;

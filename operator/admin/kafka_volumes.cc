@@ -1,7 +1,5 @@
 // The call of KafkaTopicAdmin that sees the brokers' volumes.
 #include "base/saturating.h"
-#include "kafka/messages/describe_log_dirs_request.h"
-#include "kafka/messages/describe_log_dirs_response.h"
 #include "operator/admin/kafka_answers.h"
 #include "operator/admin/kafka_topic_admin.h"
 
@@ -11,24 +9,18 @@ using base::Result;
 
 aio::Task<Result<std::vector<VolumeState>>> KafkaTopicAdmin::describe_volumes(
     std::vector<std::int32_t> brokers, std::map<std::string, std::int32_t> topics) {
-  kafka::DescribeLogDirsRequest request;
-  request.topics.emplace();
+  std::vector<view::TopicPartition> wanted;
   for (const auto& [name, partitions] : topics) {
-    auto& asked = request.topics->emplace_back();
-    asked.topic = name;
-    for (std::int32_t i = 0; i < partitions; ++i) asked.partitions.push_back(i);
+    for (std::int32_t i = 0; i < partitions; ++i) wanted.push_back({name, i});
   }
   std::vector<VolumeState> volumes;
   for (const std::int32_t broker : brokers) {
-    CO_TRY_ASSIGN(const auto response, co_await client_.describe_log_dirs(kafka::NodeId(broker), request));
-    CO_TRY(check_answer(response.error_code, std::nullopt));
-    for (const auto& directory : response.results) {
-      if (directory.error_code != 0 || directory.total_bytes <= 0 || directory.usable_bytes < 0) continue;
-      VolumeState& volume =
-          volumes.emplace_back(VolumeState{broker, directory.total_bytes, directory.usable_bytes});
-      for (const auto& topic : directory.topics) {
-        for (const auto& partition : topic.partitions) volume.topics[topic.name] += partition.partition_size;
-      }
+    CO_TRY_ASSIGN(const auto dirs, co_await view::describe_log_dirs(client_, broker, wanted));
+    for (const view::LogDir& dir : dirs) {
+      if (dir.error != kafka::ErrorCode::kNone || dir.total_bytes <= 0 || !dir.usable_bytes) continue;
+      VolumeState& volume = volumes.emplace_back(VolumeState{broker, *dir.total_bytes, *dir.usable_bytes});
+      for (const view::ReplicaSize& replica : dir.replicas)
+        volume.topics[replica.where.topic] += replica.bytes;
     }
   }
   co_return volumes;
@@ -36,32 +28,25 @@ aio::Task<Result<std::vector<VolumeState>>> KafkaTopicAdmin::describe_volumes(
 
 aio::Task<Result<LogDirs>> KafkaTopicAdmin::describe_log_dirs(std::int32_t broker,
                                                               std::optional<PartitionLists> partitions) {
-  kafka::DescribeLogDirsRequest request;
-  request.topics = std::nullopt;
+  std::optional<std::vector<view::TopicPartition>> wanted;
   if (partitions) {
-    request.topics.emplace();
-    for (auto& [name, indexes] : *partitions) {
-      auto& asked = request.topics->emplace_back();
-      asked.topic = name;
-      asked.partitions = std::move(indexes);
+    wanted.emplace();
+    for (const auto& [name, indexes] : *partitions) {
+      for (const std::int32_t index : indexes) wanted->push_back({name, index});
     }
   }
-  CO_TRY_ASSIGN(const auto response,
-                co_await client_.describe_log_dirs(kafka::NodeId(broker), std::move(request)));
-  CO_TRY(check_answer(response.error_code, std::nullopt));
-  LogDirs dirs{.is_cordoned = !response.results.empty()};
-  for (const auto& directory : response.results) {
-    if (directory.error_code != 0) continue;
-    dirs.is_cordoned = dirs.is_cordoned && directory.is_cordoned;
-    if (directory.total_bytes > 0 && directory.usable_bytes >= 0) {
-      dirs.total_bytes = base::saturating_add(dirs.total_bytes, directory.total_bytes);
-      dirs.usable_bytes = base::saturating_add(dirs.usable_bytes, directory.usable_bytes);
+  CO_TRY_ASSIGN(const auto found, co_await view::describe_log_dirs(client_, broker, std::move(wanted)));
+  LogDirs dirs{.is_cordoned = !found.empty()};
+  for (const view::LogDir& dir : found) {
+    if (dir.error != kafka::ErrorCode::kNone) continue;
+    dirs.is_cordoned = dirs.is_cordoned && dir.is_cordoned;
+    if (dir.total_bytes > 0 && dir.usable_bytes) {
+      dirs.total_bytes = base::saturating_add(dirs.total_bytes, *dir.total_bytes);
+      dirs.usable_bytes = base::saturating_add(dirs.usable_bytes, *dir.usable_bytes);
     }
-    for (const auto& topic : directory.topics) {
-      for (const auto& replica : topic.partitions) {
-        if (!replica.is_future_key)
-          dirs.replicas[topic.name].emplace_back(replica.partition_index, replica.partition_size);
-      }
+    for (const view::ReplicaSize& replica : dir.replicas) {
+      if (!replica.is_future)
+        dirs.replicas[replica.where.topic].emplace_back(replica.where.partition, replica.bytes);
     }
   }
   co_return dirs;

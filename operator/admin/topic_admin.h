@@ -2,9 +2,7 @@
 //
 // Threads: one reactor.
 // ERRORS of every call: kUnavailable and kTimedOut when no broker answered or it said to try again; otherwise
-// the broker's refusal, as "INVALID_CONFIG: its message": kInvalidArgument (a value it does not take),
-// kOutOfRange (a replication factor above the number of brokers), kLimitExceeded (a quota), kAlreadyExists,
-// kPermissionDenied, kInternal.
+// the broker's refusal, as "INVALID_CONFIG: its message": see kafka/client/errors.h.
 #pragma once
 
 #include <cstdint>

@@ -186,7 +186,8 @@ StepResult finish(ClusterContext& context, TopicAdmin& admin, Marked marked) {
     log.info("Deleting topic {} (ID {}) of KafkaCluster {}", topic.topic_name, topic.topic_id,
              context.cluster.meta.key());
     const auto removed = co_await admin.remove(topic.topic_id);
-    if (!removed && removed.error().code() == Errc::kPermissionDenied) {
+    if (!removed &&
+        (removed.error().code() == Errc::kPermissionDenied || removed.error().code() == Errc::kUnsupported)) {
       CO_TRY(co_await set_state(context, marked, DeletedTopic::kRefused));
       co_return StepOutcome::go_on().with(
           {Severity::kWarning, "TopicDeletionRefused",

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "kafka/error_codes.h"
+#include "kafka/client/errors.h"
 
 namespace penstock::examination {
 namespace {
@@ -112,7 +112,7 @@ void Look::miss(const std::string& what, kafka::Connection& link, const base::Er
 bool Look::is_refused(const std::string& what, std::int16_t error_code) {
   if (error_code == 0) return false;
   const std::string_view name = kafka::error_name(static_cast<kafka::ErrorCode>(error_code));
-  const bool lacks_right = name.ends_with("AUTHORIZATION_FAILED");
+  const bool lacks_right = kafka::response_error(error_code).code() == Errc::kPermissionDenied;
   facts_.lacks_rights |= lacks_right;
   miss(what, fmt::format("{} ({})",
                          lacks_right ? "this user is not authorized" : "the broker returned an error", name));

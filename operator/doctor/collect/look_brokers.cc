@@ -1,15 +1,11 @@
 // Who the brokers are, whether they answer, who leads the metadata quorum, and what their metrics say.
 #include <algorithm>
-#include <charconv>
 
 #include "base/net/http_client.h"
+#include "kafka/client/messages.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
-#include "kafka/messages/describe_configs_request.h"
-#include "kafka/messages/describe_configs_response.h"
-#include "kafka/messages/describe_quorum_request.h"
-#include "kafka/messages/describe_quorum_response.h"
 #include "operator/doctor/collect/look.h"
 #include "operator/doctor/rules/sources.h"
 
@@ -23,15 +19,10 @@ using kafka::ErrorCode;
 
 // One that is cut off knows of no controller, though the others have one.
 constexpr std::size_t kAskedForQuorumMax = 3;
-constexpr std::int8_t kBrokerResource = 4;
 constexpr const char* kMetrics =
     "broker metrics (clock skew, certificates, quotas, log corruption and disk latency)";
 
-std::int64_t rate_of(const std::string& text) {
-  std::int64_t rate = -1;
-  std::from_chars(text.data(), text.data() + text.size(), rate);
-  return rate == INT64_MAX ? -1 : rate;
-}
+std::int64_t rate_of(std::optional<std::int64_t> rate) { return rate == INT64_MAX ? -1 : rate.value_or(-1); }
 
 // At the host that clients know it by. A port that is bound to another address is tried there too.
 void add_monitors(const std::string& listener, const std::string& host,
@@ -128,42 +119,32 @@ aio::Task<> Look::read_broker_configs(std::int32_t id) {
   const auto cluster = co_await ask(node.link, kafka::DescribeClusterRequest{}, what);
   if (cluster && cluster->cluster_id != facts_.cluster_id)
     co_return tell_other("a broker of cluster " + cluster->cluster_id);
-  kafka::DescribeConfigsRequest request;
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = kBrokerResource;
-  resource.resource_name = std::to_string(id);
-  resource.configuration_keys = {"process.roles",
-                                 "controller.quorum.bootstrap.servers",
-                                 "controller.quorum.voters",
-                                 "leader.replication.throttled.rate",
-                                 "follower.replication.throttled.rate",
-                                 "penstock.admin.listener",
-                                 "penstock.monitor.listener",
-                                 "penstock.restore.required",
-                                 "penstock.restore.running",
-                                 "penstock.restore.completed"};
-  const auto answer = co_await ask(node.link, std::move(request), what);
-  if (!answer || answer->results.empty()) co_return;
-  // A broker tells its own configs alone.
-  const auto& result = answer->results.front();
-  if (result.error_code == kafka::to_wire(ErrorCode::kInvalidRequest)) co_return tell_other("another broker");
-  if (is_refused(what, result.error_code)) co_return;
-  std::map<std::string, std::string> configs;
-  for (const auto& config : result.configs) {
-    configs[config.name] = config.value.value_or("");
-    broker.config_sources[config.name] = config.config_source;
-  }
-  broker.is_controller = configs["process.roles"].contains("controller");
-  broker.leader_rate = rate_of(configs["leader.replication.throttled.rate"]);
-  broker.follower_rate = rate_of(configs["follower.replication.throttled.rate"]);
-  const std::string& restoring = configs["penstock.restore.running"];
+  const view::ConfigQuery query{
+      view::ConfigOwner::kBroker,
+      {std::to_string(id)},
+      {"process.roles", "controller.quorum.bootstrap.servers", "controller.quorum.voters",
+       "leader.replication.throttled.rate", "follower.replication.throttled.rate", "penstock.admin.listener",
+       "penstock.monitor.listener", "penstock.restore.required", "penstock.restore.running",
+       "penstock.restore.completed"}};
+  auto answer = co_await ask(node.link, view::configs_request(query), what);
+  if (!answer) co_return;
+  const view::Configs configs = view::to_configs(query, std::move(*answer)).front();
+  // A broker describes only its own configs.
+  if (configs.code == ErrorCode::kInvalidRequest) co_return tell_other("another broker");
+  if (is_refused(what, kafka::to_wire(configs.code))) co_return;
+  for (const view::Config& config : configs.configs)
+    broker.config_sources[config.name] = static_cast<std::int8_t>(config.source);
+  broker.is_controller = configs.text("process.roles").contains("controller");
+  broker.leader_rate = rate_of(configs.number("leader.replication.throttled.rate"));
+  broker.follower_rate = rate_of(configs.number("follower.replication.throttled.rate"));
+  const std::string restoring = configs.text("penstock.restore.running");
   broker.restoring_backup = restoring.substr(0, restoring.find('/'));
-  broker.requires_restore =
-      configs["penstock.restore.required"] == "true" && configs["penstock.restore.completed"].empty();
-  const std::string& voters = configs["controller.quorum.voters"];
-  facts_.quorum.addresses = voters.empty() ? configs["controller.quorum.bootstrap.servers"] : voters;
-  const std::string& monitor = configs["penstock.monitor.listener"];
-  add_monitors(monitor.empty() ? configs["penstock.admin.listener"] : monitor, node.endpoint.host,
+  broker.requires_restore = configs.text("penstock.restore.required") == "true" &&
+                            configs.text("penstock.restore.completed").empty();
+  const std::string voters = configs.text("controller.quorum.voters");
+  facts_.quorum.addresses = voters.empty() ? configs.text("controller.quorum.bootstrap.servers") : voters;
+  const std::string monitor = configs.text("penstock.monitor.listener");
+  add_monitors(monitor.empty() ? configs.text("penstock.admin.listener") : monitor, node.endpoint.host,
                node.monitors);
 }
 
@@ -173,44 +154,29 @@ aio::Task<> Look::ask_quorum(kafka::Endpoint endpoint) {
   Contact contact;
   co_await connect(std::move(endpoint), link, contact);
   if (!link) co_return;
-  kafka::DescribeQuorumRequest request;
-  auto& asked = request.topics.emplace_back();
-  asked.topic_name = "__cluster_metadata";
-  asked.partitions.emplace_back().partition_index = 0;
-  const auto answer = co_await link->call(std::move(request), deadline());
+  const auto answer = co_await link->call(view::quorum_request(), deadline());
   QuorumFacts& quorum = facts_.quorum;
   if (quorum.state == QuorumFacts::kLed) co_return;
-  const std::string what = kQuorumCheck;
-  if (!answer && answer.error().code() != base::Errc::kTimedOut) co_return miss(what, answer.error().what());
-  const bool has_row = answer && !answer->topics.empty() && !answer->topics.front().partitions.empty();
-  const auto* row = has_row ? &answer->topics.front().partitions.front() : nullptr;
-  const auto code = static_cast<ErrorCode>(
-      !answer || answer->error_code != 0 || !has_row ? (answer ? answer->error_code : 0) : row->error_code);
-  if (!answer || kafka::is_retriable(code)) {
+  const auto led = answer ? view::to_quorum(*answer) : base::fail(answer.error());
+  if (!led && led.error().code() == (answer ? base::Errc::kUnavailable : base::Errc::kTimedOut)) {
     quorum.state = QuorumFacts::kWithoutLeader;
     quorum.error = fmt::format("{} did not return a quorum leader: {}", contact.address,
-                               answer ? kafka::error_name(code) : "the request timed out");
+                               answer ? led.error().what() : "the request timed out");
     co_return;
   }
-  if (is_refused(what, kafka::to_wire(code)) || !has_row) co_return;
+  if (!led && led.error().code() == base::Errc::kPermissionDenied)
+    is_refused(kQuorumCheck, kafka::to_wire(ErrorCode::kClusterAuthorizationFailed));
+  if (!led) co_return miss(kQuorumCheck, led.error().what());
   quorum.state = QuorumFacts::kLed;
-  quorum.leader = row->leader_id;
+  quorum.leader = led->leader;
   guide_ = link;
-  // By the leader's clock, whose own row has the time of the answer.
-  std::int64_t now_ms = 0;
-  for (const auto* rows : {&row->current_voters, &row->observers})
-    for (const auto& one : *rows) now_ms = std::max(now_ms, one.last_fetch_timestamp);
-  for (const auto* rows : {&row->current_voters, &row->observers}) {
-    for (const auto& one : *rows) {
-      std::int64_t ago_ms = one.last_fetch_timestamp < 0 ? -1 : now_ms - one.last_fetch_timestamp;
-      if (one.replica_id == row->leader_id) ago_ms = 0;
-      if (rows == &row->current_voters) quorum.voters[one.replica_id] = ago_ms;
-      const auto broker = facts_.brokers.find(one.replica_id);
-      // One with a new disk has two rows.
-      if (broker != facts_.brokers.end() && ago_ms >= 0 &&
-          (broker->second.heard_ago_ms < 0 || ago_ms < broker->second.heard_ago_ms))
-        broker->second.heard_ago_ms = ago_ms;
-    }
+  for (const view::QuorumNode& node : led->nodes) {
+    const std::int64_t ago_ms = led->silence_ms_of(node).value_or(-1);
+    if (node.is_voter) quorum.voters[node.id] = ago_ms;
+    const auto broker = facts_.brokers.find(node.id);
+    if (broker != facts_.brokers.end() && ago_ms >= 0 &&
+        (broker->second.heard_ago_ms < 0 || ago_ms < broker->second.heard_ago_ms))
+      broker->second.heard_ago_ms = ago_ms;
   }
 }
 

@@ -281,6 +281,9 @@ struct Facts {
   std::vector<Unseen> unseen;
   bool is_managed = false;  // An operator manages the cluster, even if `resource` could not be read.
   std::optional<UserLogin> user_login{};
+  bool has_topics = false;  // The list of topics was read, although it may be empty.
+  // Brokers have replicas of these topics, but did not list them. They are new, deleted, or hidden by ACLs.
+  std::set<std::string> unlisted_topics{};
 
   // Null when there is none.
   const BrokerFacts* broker(std::int32_t id) const;

@@ -59,7 +59,7 @@ class BatchReaderTest : public ::testing::Test {
     builder.append_control(1, type, base::Bytes(6));
     append(builder);
   }
-  ReadResult read(std::int64_t from, AbortedTransactions aborted = {}) {
+  ReadResult read(std::int64_t from, kafka::AbortedTransactions aborted = {}) {
     return read_from({"t", 0, log_}, {from}, std::move(aborted), settings_, sink_);
   }
   ShareReadResult acquire(std::vector<AcquiredRange> ranges) {

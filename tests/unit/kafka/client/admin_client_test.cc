@@ -276,17 +276,19 @@ TEST_F(AdminClientTest, OffsetsAreAskedOfLeadersAndFollowThem) {
       stream.deliver(answer(call, response));
     };
   }
-  ListOffsetsRequest request;
-  request.topics = {{"t", {{0, -1, kLatestTimestamp}, {1, -1, kLatestTimestamp}, {9, -1, kLatestTimestamp}}}};
-  const auto response = finish(client({{"host", 1001}}).list_offsets(request));
-  ASSERT_TRUE(response.has_value()) << response.error().what();
-  ASSERT_EQ(response->topics.at(0).partitions.size(), 3u);
-  std::map<std::int32_t, std::pair<std::int16_t, std::int64_t>> results;
-  for (const auto& one : response->topics[0].partitions)
-    results[one.partition_index] = {one.error_code, one.offset};
-  EXPECT_EQ(results[0], std::pair(std::int16_t{0}, std::int64_t{1002}));
-  EXPECT_EQ(results[1], std::pair(std::int16_t{0}, std::int64_t{1002}));
-  EXPECT_EQ(results[9].first, to_wire(ErrorCode::kUnknownTopicOrPartition));
+  AdminClient& admin = client({{"host", 1001}});
+  const view::ListedOffsets expected = {
+      {{"t", 0}, 1002}, {{"t", 1}, 1002}, {{"t", 9}, std::unexpected(ErrorCode::kUnknownTopicOrPartition)}};
+  EXPECT_EQ(finish(admin.list_offsets({{"t", 0}, {"t", 1}, {"t", 9}}, kLatestTimestamp)).value(), expected);
+
+  const auto lookups = [this] {
+    return std::ranges::count(broker(1001).calls, ApiKey::kMetadata, &Call::key) +
+           std::ranges::count(broker(1002).calls, ApiKey::kMetadata, &Call::key);
+  };
+  const auto before = lookups();
+  for (const std::int32_t partition : {0, 1, 0})
+    EXPECT_TRUE(finish(admin.list_offsets({{"t", partition}}, kLatestTimestamp)));
+  EXPECT_EQ(lookups(), before);
   stop();
 }
 

@@ -17,23 +17,24 @@ namespace {
 
 // Each word of the text is one offset. "a1" sets key a to 1, "a" is its tombstone, and "." is a removed
 // record. "+a1" is part of a transaction, which "C" commits and "A" aborts.
-class TextLog final : public BatchSource {
+class TextLog final : public kafka::BatchSource {
  public:
   TextLog(const std::string& text, std::int64_t producer) : producer_(producer) {
     std::istringstream words(text);
     for (std::string word; words >> word;) append(word);
   }
 
-  aio::Task<base::Result<std::int64_t>> list_offset(LogBound bound) const override {
-    co_return bound == LogBound::kStart ? start : end(bound == LogBound::kLastStable);
+  aio::Task<base::Result<std::int64_t>> list_offset(kafka::LogBound bound) const override {
+    co_return bound == kafka::LogBound::kStart ? start : end(bound == kafka::LogBound::kLastStable);
   }
-  aio::Task<base::Result<FetchedBatches>> fetch(std::int64_t offset, bool is_committed) const override {
+  aio::Task<base::Result<kafka::FetchedBatches>> fetch(std::int64_t offset,
+                                                       bool is_committed) const override {
     if (on_fetch) on_fetch(offset);
-    if (++fetches_ % fetches_per_response != 0) co_return FetchedBatches{};
+    if (++fetches_ % fetches_per_response != 0) co_return kafka::FetchedBatches{};
     base::Bytes bytes;
     for (std::int64_t at = offset; at < std::min(offset + 3, end(is_committed)); ++at)
       std::ranges::copy(batches[static_cast<std::size_t>(at)], std::back_inserter(bytes));
-    FetchedBatches fetched{.records = kafka::RecordsRef::shared(std::move(bytes))};
+    kafka::FetchedBatches fetched{.records = kafka::RecordsRef::shared(std::move(bytes))};
     for (const auto& [first, last] : aborted_) {
       if (is_committed && last >= offset) fetched.aborted.emplace(first, producer_);
     }

@@ -109,8 +109,7 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   }
   aio::Task<base::Result<>> remove(std::string topic_id) override {
     CO_TRY(check_answers());
-    if (refuses_removal)
-      co_return base::fail(base::Errc::kPermissionDenied, "TOPIC_DELETION_DISABLED: disabled");
+    if (refuses_removal) co_return base::fail(base::Errc::kUnsupported, "TOPIC_DELETION_DISABLED: disabled");
     const auto found = std::find_if(topics.begin(), topics.end(),
                                     [&](const auto& topic) { return topic.second.id == topic_id; });
     if (found == topics.end()) co_return base::Result<>();

@@ -7,22 +7,24 @@
 #include <vector>
 
 #include "base/aio/gate.h"
-#include "cli/view/gap.h"
 #include "kafka/client/admin_client.h"
+#include "kafka/client/gap.h"
 #include "kafka/client/once.h"
 
 namespace penstock::view {
 
 inline constexpr std::int32_t kAnyBroker = -1;
 
-// An answer that is refused as a whole is an error. ERRORS: those of the client and of refusal().
+// An answer that is refused as a whole is an error. ERRORS: those of the client and of
+// kafka::response_error().
 template <typename Request>
 aio::Task<base::Result<typename Request::Response>> ask(kafka::AdminClient& admin, std::int32_t broker,
                                                         Request request, base::Duration patience) {
   auto response =
       co_await admin.ask_broker(kafka::NodeId(broker), kafka::Once<Request>{std::move(request), patience});
   if constexpr (requires { response->error_code; }) {
-    if (response && response->error_code != 0) co_return base::fail(refusal(response->error_code));
+    if (response && response->error_code != 0)
+      co_return base::fail(kafka::response_error(response->error_code));
   }
   co_return response;
 }

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "base/error.h"
+#include "kafka/client/errors.h"
 
 namespace penstock::view {
 
@@ -30,8 +30,5 @@ struct Gap {
 using Gaps = std::vector<Gap>;
 
 void add_gap(Gaps& gaps, Gap gap);
-
-// The error of an answer or of one of its items, with the codes named above; others are kConflict.
-base::Error refusal(std::int16_t code, const std::optional<std::string>& message = {});
 
 }  // namespace penstock::view

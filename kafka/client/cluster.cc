@@ -1,4 +1,4 @@
-#include "cli/view/cluster.h"
+#include "kafka/client/cluster.h"
 
 #include <algorithm>
 
@@ -57,6 +57,14 @@ const Partition* Topic::partition(std::int32_t index) const {
   return found != partitions.end() && found->index == index ? &*found : nullptr;
 }
 
+std::set<TopicPartition> Topic::online() const {
+  std::set<TopicPartition> led;
+  for (const Partition& one : partitions) {
+    if (one.leader) led.insert({name, one.index});
+  }
+  return led;
+}
+
 std::size_t Topic::replication_factor() const {
   return partitions.empty() ? 0 : partitions.front().replication_factor();
 }
@@ -79,6 +87,18 @@ Health Topic::health() const {
 Number Topic::records() const { return sum_of(partitions, &Partition::records); }
 Number Topic::bytes() const { return sum_of(partitions, &Partition::bytes); }
 
+Number Quorum::lag_of(const QuorumNode& node) const {
+  if (node.end_offset < 0) return std::nullopt;
+  return std::max<std::int64_t>(high_watermark - node.end_offset, 0);
+}
+
+Number Quorum::silence_ms_of(const QuorumNode& node) const {
+  if (node.id == leader) return 0;
+  if (!node.last_fetch_ms) return std::nullopt;
+  // The leader's own row has the time of the response.
+  return *std::ranges::max(nodes, {}, &QuorumNode::last_fetch_ms).last_fetch_ms - *node.last_fetch_ms;
+}
+
 const Broker* Cluster::broker(std::int32_t broker_id) const {
   const auto found = std::ranges::lower_bound(brokers, broker_id, {}, &Broker::id);
   return found != brokers.end() && found->id == broker_id ? &*found : nullptr;
@@ -87,6 +107,24 @@ const Broker* Cluster::broker(std::int32_t broker_id) const {
 const Topic* Cluster::topic(std::string_view name) const {
   const auto found = std::ranges::lower_bound(topics, name, {}, &Topic::name);
   return found != topics.end() && found->name == name ? &*found : nullptr;
+}
+
+std::expected<kafka::NodeId, kafka::ErrorCode> Cluster::leader_of(const TopicPartition& where) const {
+  if (const auto found = refused.find(where.topic); found != refused.end())
+    return std::unexpected(found->second);
+  const Topic* known = topic(where.topic);
+  const Partition* partition = known == nullptr ? nullptr : known->partition(where.partition);
+  if (partition == nullptr) return std::unexpected(kafka::ErrorCode::kUnknownTopicOrPartition);
+  if (!partition->leader) return std::unexpected(kafka::ErrorCode::kLeaderNotAvailable);
+  return kafka::NodeId(*partition->leader);
+}
+
+base::Result<> Cluster::check_topics() const {
+  for (const auto& [name, code] : refused) {
+    if (code != kafka::ErrorCode::kUnknownTopicOrPartition)
+      return base::fail(kafka::response_error(code).context("topic " + name));
+  }
+  return {};
 }
 
 }  // namespace penstock::view

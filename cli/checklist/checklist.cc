@@ -7,6 +7,7 @@
 
 #include "base/quantity_words.h"
 #include "base/text.h"
+#include "operator/doctor/rules/cluster_state.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/resources/cluster/fault_tolerance.h"
 #include "operator/resources/cluster/kafka_cluster.h"
@@ -100,6 +101,10 @@ ItemOutcome ready_item(const KafkaCluster& cluster, const Inputs& inputs) {
   if (cluster.is_suspended) return {State::kMissing, "spec.suspend is true"};
   if (kube::number_at(inputs.cluster, "/status/observedGeneration", 0) < cluster.meta.generation)
     return {State::kMissing, "the operator has not observed the current spec"};
+  const diagnosis::Verdict verdict = diagnosis::judge(
+      diagnosis::state_of(kube::object_at(inputs.cluster, "/status"), inputs.is_operator_stopped));
+  if (inputs.is_operator_stopped) return {State::kUnknown, verdict.statements.front()};
+  if (verdict.level > diagnosis::Level::kUnknown) return {State::kMissing, verdict.statements.front()};
   return missing_unless(kube::is_condition_true(inputs.cluster, "Ready"), "the cluster is not Ready");
 }
 

@@ -19,6 +19,7 @@ struct Inputs {
   base::Result<nlohmann::json> pvcs;
   base::Result<nlohmann::json> storage_classes;
   base::Result<nlohmann::json> prometheus_rules;
+  bool is_operator_stopped = false;
 };
 
 enum class State { kMet, kMissing, kUnknown };

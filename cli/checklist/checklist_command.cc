@@ -7,6 +7,7 @@
 #include "cli/framework/output.h"
 #include "cli/framework/refuse.h"
 #include "cli/kube/kube_command.h"
+#include "cli/kube/operator_presence.h"
 #include "operator/doctor/rules/words.h"
 #include "operator/resources/desired/desired.h"
 
@@ -24,6 +25,7 @@ aio::Task<base::Result<>> read_checklist_inputs(InKube kube, std::string name, I
   inputs.pvcs = co_await kube.client.list(kube::kPersistentVolumeClaimKind, own);
   inputs.storage_classes = co_await kube.client.list(kStorageClassKind, all);
   inputs.prometheus_rules = co_await kube.client.list(kPrometheusRuleKind, all);
+  inputs.is_operator_stopped = co_await is_operator_running(kube.client) == false;
   co_return base::Result<>();
 }
 

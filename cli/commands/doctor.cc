@@ -148,7 +148,7 @@ const Command doctor_command = {
         "seconds, or longer while a consumer group or a replica that is catching up makes no progress.\n\n"
         "exit status:\n"
         "  0  No findings, or only notes.\n"
-        "  1  Nothing could be checked, or no broker was reachable and no problem was found.\n"
+        "  1  No problem was found, but the brokers, the quorum or some topics could not be checked.\n"
         "  2  At least one critical finding.\n"
         "  3  Warnings, but no critical finding.\n\n"
         "With --production, it reads only from Kubernetes, and the namespace defaults to the context's.\n"

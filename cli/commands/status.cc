@@ -5,6 +5,7 @@
 #include "cli/framework/command.h"
 #include "cli/framework/output.h"
 #include "cli/kube/kube_command.h"
+#include "cli/kube/operator_presence.h"
 #include "cli/kube/status_report.h"
 #include "operator/api/kinds.h"
 #include "operator/kube/http_client.h"
@@ -63,6 +64,8 @@ aio::Task<Result<kube::Json>> collect(HttpKubeClient& client, std::string ns) {
   if (marks) add_deleted_topics(report, *clusters, *marks);
   const auto problems = co_await client.get(kube::kConfigMapKind, "default", resources::kProblemsName);
   if (problems) add_refused_manifests(report, *problems);
+  const auto is_running = co_await is_operator_running(client);
+  add_verdicts(report, is_running ? std::optional(*is_running) : std::nullopt);
   co_return report;
 }
 
@@ -121,7 +124,8 @@ const Command status_command = {
         "generation,\n"
         "    observedGeneration, conditions[], controllerId, voters[], fencedBrokers, "
         "underReplicatedPartitions,\n"
-        "    underMinISRPartitions, offlinePartitions, lastFailover, rollout\n"
+        "    underMinISRPartitions, offlinePartitions, lastFailover, rollout,\n"
+        "    verdict (healthy, unknown, warning or critical), state[]\n"
         "  clusters[].balancing: mode, state, reason, message, lastTransitionTime, runningMoves, "
         "remainingMoves,\n"
         "    remainingBytes, copiedBytes, bytesPerSecond, requiredBytesPerSecond, estimatedSeconds, "
@@ -136,6 +140,7 @@ const Command status_command = {
         "    reassignment, generation, observedGeneration, conditions[]\n"
         "  resources[]: kind, namespace, name, cluster, clusterNamespace, ready, generation,\n"
         "    observedGeneration, conditions[], for every other kind; --check ignores backups and restores\n"
+        "  operatorRunning: if it is false, each cluster's ready is null\n"
         "  forbiddenKinds[]: kinds that you may not list, present only if there are any\n"
         "  refusedManifests[]: manifests that a local cluster rejected, present only if there are any",
     .options = kStatusOptions,

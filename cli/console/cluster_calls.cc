@@ -34,7 +34,7 @@ aio::Task<> look_closer(kafka::AdminClient& admin, view::Cluster& cluster, bool 
     return const_cast<view::Topic*>(cluster.topic(name));
   };
   for (const view::Configs& one : configs) own(one.name)->min_isr = one.number("min.insync.replicas");
-  if (!with_sizes) co_return;
+  if (!with_sizes || cluster.topics.empty()) co_return;
   std::erase_if(names, [&](const std::string& name) {
     return std::ranges::none_of(own(name)->partitions, &view::Partition::is_moving);
   });
@@ -44,7 +44,6 @@ aio::Task<> look_closer(kafka::AdminClient& admin, view::Cluster& cluster, bool 
   for (view::Broker& broker : cluster.brokers) {
     if (const view::Broker* told = sized->broker(broker.id)) {
       broker.log_dirs = told->log_dirs;
-      broker.answers = told->answers;
     }
   }
   for (const view::Topic& topic : sized->topics) {
@@ -155,14 +154,22 @@ Json object_storage_json(const diagnosis::ObjectStorageMetrics& metrics, std::in
 
 Answer cluster_call(const Call& call) {
   const bool with_map = value_in(call.values, "withMap") == true;
-  CO_TRY_ASSIGN(auto cluster, co_await view::read_cluster(call.admin, {.with_moves = call.may_describe,
-                                                                       .with_quorum = call.may_describe}));
+  view::ClusterQuery query{
+      .with_contact = true, .with_moves = call.may_describe, .with_quorum = call.may_describe};
+  CO_TRY_ASSIGN(auto cluster, co_await view::read_cluster(call.admin, query));
+  if (cluster.topics.empty() && call.may_describe && !cluster.lacks_controller) {
+    // Only the log directories show whether there are no topics, or ACLs hide them.
+    query.with_sizes = true;
+    CO_TRY_ASSIGN(cluster, co_await view::read_cluster(call.admin, query));
+  }
   const bool is_reassigning = std::ranges::any_of(cluster.topics, [](const view::Topic& topic) {
     return std::ranges::any_of(topic.partitions, &view::Partition::is_moving);
   });
   co_await look_closer(call.admin, cluster, (with_map || is_reassigning) && call.may_describe);
   Json json = {{"gaps", view::json_of(cluster.gaps)},
                {"busiest", busiest_of(cluster, call.watcher.history())}};
+  const diagnosis::Verdict verdict = diagnosis::judge(diagnosis::state_of(cluster));
+  json["verdict"] = {{"level", diagnosis::level_name(verdict.level)}, {"statements", verdict.statements}};
   Json& brokers = json["brokers"] = Json::array();
   for (const view::Broker& broker : cluster.brokers) brokers.push_back(view::json_of(broker));
   if (cluster.quorum) json["quorum"] = view::json_of(*cluster.quorum);

@@ -15,6 +15,7 @@ constexpr std::size_t kSizedTopicsMax = 100;
 
 view::ClusterQuery all_about(std::vector<std::string> names, bool may_describe, bool with_min_isr) {
   return {.topics = std::move(names),
+          .with_contact = true,
           .with_offsets = true,
           .with_sizes = may_describe,
           .with_min_isr = with_min_isr,
@@ -24,8 +25,8 @@ view::ClusterQuery all_about(std::vector<std::string> names, bool may_describe, 
 }  // namespace
 
 Answer topics_call(const Call& call) {
-  CO_TRY_ASSIGN(const auto cluster,
-                co_await view::read_cluster(call.admin, {.with_moves = call.may_describe}));
+  CO_TRY_ASSIGN(const auto cluster, co_await view::read_cluster(
+                                        call.admin, {.with_contact = true, .with_moves = call.may_describe}));
   Json json;
   Json& rows = json["topics"] = Json::array();
   for (const view::Topic& topic : cluster.topics) {

@@ -60,11 +60,12 @@ Task<> Watcher::look_once() {
   if (const auto session = sessions_.latest()) {
     const bool may_describe = co_await session->may_describe(reactor_.now());
     const auto cluster = co_await view::read_cluster(
-        session->admin, {.topics = std::vector<std::string>(), .with_quorum = may_describe});
+        session->admin,
+        {.topics = std::vector<std::string>(), .with_contact = true, .with_quorum = may_describe});
     look.is_silent = !cluster && view::is_silence(cluster.error());
     if (cluster) {
       aim_at(*cluster);
-      for (const view::Broker& broker : cluster->brokers) look.is_up[broker.id] = !broker.is_fenced;
+      for (const view::Broker& broker : cluster->brokers) look.is_up[broker.id] = !broker.is_down();
       if (cluster->quorum && cluster->quorum->leader >= 0) look.controller = cluster->quorum->leader;
     }
   }

@@ -8,6 +8,7 @@
 #include "cli/client/detour.h"
 #include "cli/framework/command.h"
 #include "cli/kube/cluster_login.h"
+#include "cli/kube/operator_presence.h"
 #include "cli/kube/status_report.h"
 #include "operator/api/kinds.h"
 #include "operator/doctor/rules/sources.h"
@@ -159,6 +160,9 @@ aio::Task<Result<diagnosis::ResourceFacts>> DoctorTargets::read(std::string ns, 
   }
   unseen.insert(unseen.end(), unlisted_.begin(), unlisted_.end());
   diagnosis::ResourceFacts facts = diagnosis::read_resources(cluster, items_of(pods), items_of(*dependents_));
+  const auto is_running = co_await is_operator_running(client);
+  if (!is_running) unseen.push_back({kOperatorCheck, is_running.error().what()});
+  facts.is_operator_stopped = is_running == false;
   facts.kubeconfig = wish_.kubeconfig;
   facts.context = wish_.context;
   co_return facts;

@@ -12,6 +12,7 @@
 #include "cli/kube/broker_notes.h"
 #include "operator/api/kinds.h"
 #include "operator/doctor/rules/balancing_status.h"
+#include "operator/doctor/rules/cluster_state.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/resources/cluster/pool.h"
@@ -288,6 +289,7 @@ std::string trouble_of(const Json& object) {
 
 // As above, for a cluster.
 std::string trouble_of_cluster(const Json& cluster) {
+  if (cluster.at("ready").is_null()) return fmt::format("Unknown: {}", diagnosis::kOperatorStopped);
   // As it is asked, and yet nobody is served.
   for (const Json& condition : cluster.at("conditions")) {
     if (condition.at("type") == "Ready" && condition.at("reason") == "Hibernated")
@@ -315,7 +317,10 @@ std::string lack_of(const Json& cluster) {
 // In one line, or two when it is neither ready nor whole.
 std::string state_text(const Json& cluster) {
   const std::string trouble = trouble_of_cluster(cluster);
-  const std::string lack = lack_of(cluster);
+  std::string lack = lack_of(cluster);
+  // The pods may show a failure before the operator has reported it.
+  if (trouble.empty() && lack.empty() && cluster.value("verdict", "healthy") != "healthy")
+    lack = cell(cluster.at("state").at(0));
   if (trouble.empty()) return lack.empty() ? "Ready" : "Ready, but degraded: " + lack;
   return lack.empty() || trouble == lack ? trouble : trouble + "\n  degraded: " + lack;
 }
@@ -396,6 +401,17 @@ void add_refused_manifests(Json& report, const Json& problems) {
     report["refusedManifests"].push_back(lines.substr(from, end - from));
 }
 
+void add_verdicts(Json& report, std::optional<bool> is_operator_running) {
+  report["operatorRunning"] = is_operator_running ? Json(*is_operator_running) : Json();
+  for (Json& cluster : report["clusters"]) {
+    const diagnosis::Verdict verdict =
+        diagnosis::judge(diagnosis::state_of(cluster, is_operator_running == false));
+    cluster["verdict"] = diagnosis::level_name(verdict.level);
+    cluster["state"] = verdict.statements;
+    if (is_operator_running == false) cluster["ready"] = nullptr;
+  }
+}
+
 int status_code(const Json& report) {
   const Json& clusters = report.at("clusters");
   const auto is_cluster_ready = [](const Json& one) { return trouble_of_cluster(one).empty(); };
@@ -405,7 +421,12 @@ int status_code(const Json& report) {
       report.contains("refusedManifests") || !std::ranges::all_of(clusters, is_cluster_ready) ||
       !std::ranges::all_of(report.at("topics"), is_topic_ready))
     return 2;
-  return std::ranges::all_of(clusters, [](const Json& one) { return lack_of(one).empty(); }) ? 0 : 3;
+  return std::ranges::all_of(clusters,
+                             [](const Json& one) {
+                               return lack_of(one).empty() && one.value("verdict", "healthy") == "healthy";
+                             })
+             ? 0
+             : 3;
 }
 
 std::string status_text(const Json& report) {
@@ -424,6 +445,9 @@ std::string status_text(const Json& report) {
     text += deleted_topics_text(cluster);
     text += "\n";
   }
+  if (report.contains("operatorRunning") && report.at("operatorRunning").is_null() &&
+      !report.at("clusters").empty())
+    text += "Could not check that the operator is running. Without it, this status may be outdated.\n\n";
   if (report.at("clusters").empty()) text += "No KafkaClusters.\n";
   Columns topics({"TOPIC", "NAMESPACE", "CLUSTER", "PARTITIONS", "RF", "READY", "STATUS"});
   for (const Json& topic : report.at("topics")) {

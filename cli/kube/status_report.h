@@ -25,6 +25,7 @@
 // the name within the cluster. `pid` is known where the local runtime runs the pods. Threads: pure functions.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -45,6 +46,9 @@ void add_resources(nlohmann::json& report, std::string_view kind, const nlohmann
 
 // Adds `refusedManifests`. `problems`: the ConfigMap resources::kProblemsName.
 void add_refused_manifests(nlohmann::json& report, const nlohmann::json& problems);
+
+// Adds `operatorRunning` and each cluster's `verdict`. If no operator is running, no cluster is ready.
+void add_verdicts(nlohmann::json& report, std::optional<bool> is_operator_running);
 
 // The same for people.
 std::string status_text(const nlohmann::json& report);

@@ -64,7 +64,7 @@ Task<Result<Answer>> list_topics_verb(Asked asked) {
     };
     const bool is_hidden = topic.is_internal && !asked.options.has("internal") && !only_unhealthy;
     if (patterns.empty() ? is_hidden : std::ranges::none_of(patterns, matches)) continue;
-    if (only_unhealthy && !topic.is_restoring && topic.health() < view::Health::kUnderReplicated) continue;
+    if (only_unhealthy && !topic.is_restoring && topic.health() < view::Health::kUnknown) continue;
     has_any = true;
     if (asked.format != Format::kTable) answer.json["topics"].push_back(view::summary_of(topic));
     table.add({topic.name, std::to_string(topic.partitions.size()),
@@ -115,7 +115,7 @@ Task<Result<Answer>> describe_topics(Asked asked) {
     json one = view::json_of(topic);
     one["configs"] = configs_json(configs[i]);
     answer.json["topics"].push_back(std::move(one));
-    if (topic.health() >= view::Health::kUnderReplicated)
+    if (topic.health() >= view::Health::kUnknown)
       answer.hint = fmt::format("Run {} to check for unavailable brokers.", command_line("brokers list"));
   }
   co_return answer;

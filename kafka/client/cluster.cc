@@ -48,7 +48,8 @@ Number Partition::bytes() const {
 }
 
 std::string_view health_name(Health health) {
-  constexpr std::string_view kNames[] = {"healthy", "moving", "under-replicated", "under-min-isr", "offline"};
+  constexpr std::string_view kNames[] = {"healthy",          "moving",        "unknown",
+                                         "under-replicated", "under-min-isr", "offline"};
   return kNames[static_cast<std::size_t>(health)];
 }
 
@@ -75,6 +76,7 @@ Health Topic::health_of(const Partition& partition) const {
   const auto needed = std::min(static_cast<std::size_t>(min_isr.value_or(1)), partition.replication_factor());
   if (partition.in_sync.size() < needed) return Health::kUnderMinIsr;
   if (partition.is_under_replicated()) return Health::kUnderReplicated;
+  if (partition.is_stale) return Health::kUnknown;
   return partition.is_moving() ? Health::kMoving : Health::kHealthy;
 }
 

@@ -46,6 +46,7 @@ struct Broker {
   // Of the topics that were asked for.
   std::int32_t leaders = 0, replicas = 0, replicas_out_of_sync = 0;
 
+  bool is_down() const { return is_fenced || answers == false; }
   std::string address() const;
   std::optional<std::int64_t> bytes() const;
 };
@@ -58,6 +59,8 @@ struct Partition {
   BrokerIds adding, removing;                            // With moves.
   std::optional<std::int64_t> start_offset, end_offset;  // With offsets. The end is the high watermark.
   std::map<std::int32_t, std::int64_t> replica_bytes;    // With sizes; by broker.
+  // An in-sync replica does not respond, or there is no active controller, so the metadata may be outdated.
+  bool is_stale = false;
 
   // While it moves, the replicas that it gains do not count.
   std::size_t replication_factor() const { return replicas.size() - adding.size(); }
@@ -70,8 +73,8 @@ struct Partition {
 };
 
 // Each is worse than the one before it.
-enum class Health { kHealthy, kMoving, kUnderReplicated, kUnderMinIsr, kOffline };
-// "healthy", "moving", "under-replicated", "under-min-isr", "offline".
+enum class Health { kHealthy, kMoving, kUnknown, kUnderReplicated, kUnderMinIsr, kOffline };
+// "healthy", "moving", "unknown", "under-replicated", "under-min-isr", "offline".
 std::string_view health_name(Health health);
 
 // These are bits of the authorized operations (KIP-430).
@@ -135,6 +138,7 @@ struct Cluster {
   std::optional<Quorum> quorum;  // With quorum.
   Gaps gaps;
   std::map<std::string, kafka::ErrorCode> refused{};  // These topics were requested, but not described.
+  bool lacks_controller = false;                      // A request for the active controller has timed out.
 
   // Null when there is none.
   const Broker* broker(std::int32_t broker_id) const;
@@ -163,6 +167,7 @@ aio::Task<base::Result<std::vector<LogDir>>> describe_log_dirs(
 struct ClusterQuery {
   // None: all. One that is missing or forbidden is a gap, "topic NAME".
   std::optional<std::vector<std::string>> topics{};
+  bool with_contact = false;  // It checks whether each broker responds.
   bool with_offsets = false;
   bool with_sizes = false;
   bool with_min_isr = false;

@@ -39,6 +39,7 @@ class Reader {
     if (query_.with_moves) tasks.push_back(read_moves());
     if (query_.with_quorum) tasks.push_back(read_quorum());
     co_await all_of(std::move(tasks));
+    mark_stale_partitions();
     co_return std::move(cluster_);
   }
 
@@ -68,7 +69,28 @@ class Reader {
     }
   }
 
+  void mark_stale_partitions() {
+    for (Topic& topic : cluster_.topics) {
+      for (Partition& partition : topic.partitions) {
+        partition.is_stale =
+            cluster_.lacks_controller || std::ranges::any_of(partition.in_sync, [this](std::int32_t id) {
+              return cluster_.broker(id) != nullptr && cluster_.broker(id)->answers == false;
+            });
+      }
+    }
+  }
+
+  void note_controller_failure(const char* what, const base::Error& error) {
+    cluster_.lacks_controller |= is_silence(error);
+    add_gap(cluster_.gaps, {what, {}, error});
+  }
+
   Task<> ask_broker(Broker& broker) {
+    if (query_.with_contact) {
+      const auto told = co_await ask(admin_, broker.id, kafka::DescribeClusterRequest{}, query_.patience);
+      broker.answers = told || !is_silence(told.error());
+      if (!*broker.answers) co_return;
+    }
     // The start first: it never is behind an end that was read later.
     if (query_.with_offsets)
       co_await read_offsets(broker, kafka::kEarliestTimestamp, &Partition::start_offset);
@@ -138,7 +160,7 @@ class Reader {
     kafka::ListPartitionReassignmentsRequest request;
     request.timeout_ms = static_cast<std::int32_t>(query_.patience / base::milliseconds(1));
     const auto told = co_await ask(admin_, kAnyBroker, std::move(request), query_.patience);
-    if (!told) co_return add_gap(cluster_.gaps, {"moves", {}, told.error()});
+    if (!told) co_return note_controller_failure("moves", told.error());
     for (const auto& topic : told->topics) {
       for (const auto& one : topic.partitions) {
         Partition* partition = find(topic.name, one.partition_index);
@@ -155,7 +177,7 @@ class Reader {
   Task<> read_quorum() {
     const auto told = co_await ask(admin_, kAnyBroker, quorum_request(), query_.patience);
     auto quorum = told ? to_quorum(*told) : base::fail(told.error());
-    if (!quorum) co_return add_gap(cluster_.gaps, {"quorum", {}, quorum.error()});
+    if (!quorum) co_return note_controller_failure("quorum", quorum.error());
     cluster_.quorum = std::move(*quorum);
   }
 

@@ -6,9 +6,12 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/clock.h"
 #include "base/text.h"
+#include "operator/kube/object/rfc3339.h"
 #include "operator/local/discovery.h"
 #include "operator/local/table.h"
+#include "operator/resources/schema/manifest.h"
 
 namespace penstock::local {
 
@@ -207,6 +210,16 @@ ApiReply Api::reply_with(const ApiRequest& request, const Target& target, const 
 }
 
 base::Result<ApiReply> Api::read(const ApiRequest& request, const Target& target) {
+  // A local operator has no pod and elects no leader. It holds its Lease for as long as it watches.
+  if (target.kind->plural == "leases" && target.ns == resources::kOperatorNamespace &&
+      target.name == resources::kOperatorLease && operator_token_.use_count() > 1 &&
+      !objects_.get(*target.kind, target.ns, target.name)) {
+    const std::string now = kube::rfc3339_micro(base::SystemClock().wall_ms());
+    return json_reply({{"apiVersion", "coordination.k8s.io/v1"},
+                       {"kind", "Lease"},
+                       {"metadata", {{"namespace", target.ns}, {"name", target.name}}},
+                       {"spec", {{"holderIdentity", "local"}, {"renewTime", now}}}});
+  }
   TRY_ASSIGN(const ObjectPtr object, objects_.get(*target.kind, target.ns, target.name));
   return reply_with(request, target, object);
 }
@@ -270,6 +283,7 @@ base::Result<ApiReply> Api::start_watch(const ApiRequest& request, const Target&
     watch.revision = revision;
     TRY(objects_.store().changes_since(target.kind->resource(), target.ns, revision));
   }
+  if (request.user_agent == "penstock") watch.token = operator_token_;
   watch.wants_bookmarks = request.query_flag("allowWatchBookmarks");
   watch.is_table = wants_table(request);
   watch.include_object = request.query_value("includeObject");

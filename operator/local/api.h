@@ -83,6 +83,7 @@ class Api {
                       int status = 200);
 
   Objects& objects_;
+  const std::shared_ptr<const void> operator_token_ = std::make_shared<bool>();
 };
 
 }  // namespace penstock::local

@@ -24,6 +24,7 @@ struct WatchRequest {
   bool is_table = false;
   std::string include_object;
   std::int64_t timeout_s = 300;
+  std::shared_ptr<const void> token{};  // Api counts the open watches of the operator by this.
 };
 
 class Watch {

@@ -59,6 +59,9 @@ class Resources(OfTheOperator):
     def test_operator_is_away(self):
         self.kill("penstock-operator")
         del self.processes["penstock-operator"]
+        wait_until(lambda: self.status()["operatorRunning"] is False, SECONDS, "its watches have ended")
+        self.assertEqual([(one["ready"], one["verdict"]) for one in self.status()["clusters"]], [(None, "unknown")])
+        self.expect("OperatorAway", "operator")
         self.write(self.cluster_file, self.cluster_text.replace("replicas: 3", "replicas: 4"))
         wait_until(lambda: self.api(CLUSTER)["spec"]["replicas"] == 4, SECONDS, "it is applied")
         self.expect("OperatorAway", "operator")

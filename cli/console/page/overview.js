@@ -2,7 +2,7 @@
 import {Balancing} from './balancing.js';
 import {accountsCard} from './accounts.js';
 import {h, href, patch} from './dom.js';
-import {byteRate, compact, count, duration, number, rate} from './format.js';
+import {byteRate, compact, duration, number, rate} from './format.js';
 import {mirrorsCard} from './mirrors.js';
 import {card, empty, events, facts, gaps, groupLink, heading, isDown, pill, state, table, topicLink} from './parts.js';
 import {Plot} from './plot.js';
@@ -11,19 +11,13 @@ import {storageCard} from './storage.js';
 const SHOWN_MAX = 6;
 const SEVERITIES = {critical: ['bad', 'Critical'], warning: ['warn', 'Warning'], note: ['idle', 'Note']};
 
-function verdict({brokers, partitions, mayDescribe}) {
-  const down = brokers.filter(isDown).map((broker) => broker.id);
-  const are = (health, text) => partitions[health] > 0 && `${count(partitions[health], 'partition is', 'partitions are')} ${text}`;
-  const said = [
-    down.length > 0 && (down.length === 1 ? `Broker ${down} is down` : `Brokers ${down.join(', ')} are down`),
-    are('offline', 'offline'), are('under-min-isr', 'below min ISR and rejecting acks=all writes'),
-    are('under-replicated', 'under-replicated'), are('moving', 'being reassigned')].filter(Boolean);
-  const tone = partitions.offline || partitions['under-min-isr'] ? 'bad'
-    : down.length || partitions['under-replicated'] ? 'warn' : partitions.moving ? 'busy' : 'good';
-  const rest = said.length > 1 ? said.slice(1).join('; ') + '. '
-    : tone === 'good' ? `Every partition ${mayDescribe ? '' : 'that you can access '}has a leader and is fully replicated. ` : '';
-  return h(`.verdict.${tone}`, h('strong', said[0] ?? 'All brokers are up and in sync'),
-    h('p', rest, tone !== 'good' && h('a', {href: href('brokers')}, 'View brokers')));
+const TONES = {healthy: 'good', unknown: 'idle', warning: 'warn', critical: 'bad'};
+
+function verdict({verdict: {level, statements}}) {
+  const tone = level === 'healthy' && statements.length ? 'busy' : TONES[level];
+  const rest = tone === 'good' ? ['Every partition that you can access has a leader and is fully replicated'] : statements.slice(1);
+  return h(`.verdict.${tone}`, h('strong', statements[0] ?? 'All brokers are up and in sync'),
+    h('p', rest.map((statement) => `${statement}. `), tone !== 'good' && h('a', {href: href('brokers')}, 'View brokers')));
 }
 
 function summary(cluster) {

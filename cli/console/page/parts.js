@@ -3,7 +3,8 @@ import {h, href, patch} from './dom.js';
 import {number, time} from './format.js';
 
 const STATES = {
-  'healthy': ['good', 'Healthy'], 'moving': ['busy', 'Reassigning'], 'under-replicated': ['warn', 'Under-replicated'],
+  'healthy': ['good', 'Healthy'], 'moving': ['busy', 'Reassigning'], 'unknown': ['idle', 'Unknown'],
+  'under-replicated': ['warn', 'Under-replicated'],
   'under-min-isr': ['bad', 'Below min ISR'], 'offline': ['bad', 'Offline'],
   'Stable': ['good', 'Stable'], 'PreparingRebalance': ['busy', 'Rebalancing'], 'CompletingRebalance': ['busy', 'Rebalancing'],
   'Reconciling': ['busy', 'Reconciling'], 'Ongoing': ['busy', 'Ongoing'], 'Assigning': ['busy', 'Assigning'], 'NotReady': ['warn', 'Not ready'],

@@ -26,8 +26,6 @@ class Look {
   aio::Task<diagnosis::Facts> take(Target target, const diagnosis::Facts& last, aio::CancelToken cancel);
 
  private:
-  static constexpr const char* kQuorumCheck = "the metadata quorum";
-
   using Link = std::shared_ptr<kafka::Connection>;
   using Tasks = std::vector<aio::Task<>>;
   struct Node {

@@ -165,8 +165,8 @@ aio::Task<> Look::ask_quorum(kafka::Endpoint endpoint) {
     co_return;
   }
   if (!led && led.error().code() == base::Errc::kPermissionDenied)
-    is_refused(kQuorumCheck, kafka::to_wire(ErrorCode::kClusterAuthorizationFailed));
-  if (!led) co_return miss(kQuorumCheck, led.error().what());
+    is_refused(diagnosis::kQuorumCheck, kafka::to_wire(ErrorCode::kClusterAuthorizationFailed));
+  if (!led) co_return miss(diagnosis::kQuorumCheck, led.error().what());
   quorum.state = QuorumFacts::kLed;
   quorum.leader = led->leader;
   guide_ = link;

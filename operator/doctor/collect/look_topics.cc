@@ -17,7 +17,6 @@ using diagnosis::DiskFacts;
 using diagnosis::PartitionFacts;
 
 constexpr std::size_t kTopicsAtOnce = 1000;
-constexpr const char* kTopics = "topics and consumer groups";
 
 struct OffsetQuestion {
   std::int64_t timestamp;
@@ -38,13 +37,13 @@ PartitionFacts* Look::partition(const std::string& topic, std::int32_t index) {
 aio::Task<> Look::list_topics() {
   for (const auto& [id, broker] : facts_.brokers) {
     if (broker.gauges && std::cmp_greater(broker.gauges->topics, options_.topics_max))
-      co_return miss(kTopics,
+      co_return miss(diagnosis::kTopicsCheck,
                      fmt::format("the cluster has more than the limit of {} topics", options_.topics_max));
   }
-  auto metadata = co_await ask(guide_, view::metadata_request({}), kTopics);
+  auto metadata = co_await ask(guide_, view::metadata_request({}), diagnosis::kTopicsCheck);
   if (!metadata) co_return;
   if (metadata->topics.size() > options_.topics_max)
-    co_return miss(kTopics,
+    co_return miss(diagnosis::kTopicsCheck,
                    fmt::format("the cluster has more than the limit of {} topics", options_.topics_max));
   facts_.has_topics = true;
   view::Cluster cluster = view::to_cluster(std::move(*metadata));
@@ -62,7 +61,7 @@ aio::Task<> Look::list_topics() {
     co_await list_moves();
   } else {
     // If DescribeQuorum was denied or failed, the controller may be healthy.
-    const auto quorum = std::ranges::find(facts_.unseen, kQuorumCheck, &diagnosis::Unseen::what);
+    const auto quorum = std::ranges::find(facts_.unseen, diagnosis::kQuorumCheck, &diagnosis::Unseen::what);
     miss("reassignments",
          quorum != facts_.unseen.end() ? quorum->why : "listing them requires a reachable active controller");
   }

@@ -68,6 +68,22 @@ std::vector<Finding> in_order(const std::deque<Finding>& findings) {
   return ordered;
 }
 
+// The rules report only what lasts, so a problem that none of them confirms has just begun.
+Verdict verdict_of(const Report& report, const ClusterState& state) {
+  Verdict verdict = judge(state);
+  Level found = Level::kHealthy;
+  for (const Finding& finding : report.findings) {
+    if (finding.severity != Severity::kNote)
+      found = std::max(found, finding.severity == Severity::kCritical ? Level::kCritical : Level::kWarning);
+  }
+  if (found == Level::kHealthy && verdict.level > Level::kUnknown)
+    verdict.statements.emplace_back("This began during the check, so run it again");
+  verdict.level =
+      report.is_blind ? Level::kUnknown : std::max(found, std::min(verdict.level, Level::kUnknown));
+  for (std::string& statement : verdict.statements) make_printable(statement);
+  return verdict;
+}
+
 }  // namespace
 
 Finding& Case::add(std::string reason, Severity severity, std::string subject, std::string summary) {
@@ -150,6 +166,7 @@ Report diagnose(const Facts& before, const Facts& now) {
     make_printable(unseen.what);
     make_printable(unseen.why);
   }
+  report.verdict = verdict_of(report, state_of(before, now));
   return report;
 }
 

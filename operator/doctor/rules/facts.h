@@ -22,6 +22,10 @@
 
 namespace penstock::diagnosis {
 
+// These name two entries of Facts::unseen.
+inline constexpr const char* kQuorumCheck = "the metadata quorum";
+inline constexpr const char* kTopicsCheck = "topics and consumer groups";
+
 // What came of connecting to an address.
 struct Contact {
   enum Outcome {
@@ -247,6 +251,7 @@ struct ResourceFacts {
   std::string object_storage_failure{};
   std::string backup_failure{};
   bool has_backup_schedule = false;
+  bool is_operator_stopped = false;
   std::string restore_state{};  // This and the message are those of status.restore.
   std::string restore_message{};
   std::vector<Problem> failed_connectors{};  // The words are the cause of the first failure.

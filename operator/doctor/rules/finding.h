@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/limit_delay.h"
+#include "operator/doctor/rules/cluster_state.h"
 
 namespace penstock::diagnosis {
 
@@ -50,6 +51,7 @@ struct Report {
   std::vector<Finding> findings;  // The cause of the worst first, each cause followed by what comes of it.
   std::size_t left_out = 0;       // Of one reason only the first few are told.
   std::vector<Unseen> unseen;
+  Verdict verdict{};  // The level also covers the findings.
 };
 
 }  // namespace penstock::diagnosis

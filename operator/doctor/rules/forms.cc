@@ -54,14 +54,8 @@ std::string_view take_until(std::string_view& text, std::string_view separator) 
 }  // namespace
 
 int exit_status(const Report& report) {
-  const auto has = [&report](Severity severity) {
-    return std::ranges::count(report.findings, severity, &Finding::severity) > 0;
-  };
-  if (report.is_blind) return 1;
-  if (has(Severity::kCritical)) return 2;
-  if (has(Severity::kWarning)) return 3;
-  // That the operator has found nothing is not to have seen it.
-  return report.is_reached ? 0 : 1;
+  constexpr int kStatuses[] = {0, 1, 3, 2};
+  return kStatuses[static_cast<int>(report.verdict.level)];
 }
 
 std::string report_text(const Report& report) {
@@ -75,9 +69,13 @@ std::string report_text(const Report& report) {
     text = fmt::format("Cluster {}: checked {}, {} and {}. ", report.cluster_id,
                        counted(size(report.brokers), "broker"), counted(size(report.topics), "topic"),
                        counted(size(report.groups), "group"));
-    text += report.findings.empty()
-                ? "No problems found.\n"
-                : counted(std::ssize(report.findings), "finding") + ", root causes first.\n\n";
+    if (report.verdict.level == Level::kUnknown)
+      text += fmt::format("Its health is unknown.\n{}.\n\n", fmt::join(report.verdict.statements, ".\n"));
+    if (!report.findings.empty()) {
+      text += counted(std::ssize(report.findings), "finding") + ", root causes first.\n\n";
+    } else if (report.verdict.level == Level::kHealthy) {
+      text += "No problems found.\n";
+    }
   }
   for (std::size_t i = 0; i < report.findings.size(); ++i) text += finding_text(i + 1, report.findings[i]);
   if (report.left_out > 0)
@@ -89,10 +87,10 @@ std::string report_text(const Report& report) {
 }
 
 Json report_json(const Report& report) {
-  constexpr const char* kVerdicts[] = {"healthy", "unknown", "critical", "warning"};
   Json json;
   json["clusterId"] = report.cluster_id;
-  json["verdict"] = kVerdicts[exit_status(report)];
+  json["verdict"] = level_name(report.verdict.level);
+  json["state"] = report.verdict.statements;
   json["brokers"] = report.brokers;
   json["topics"] = report.topics;
   json["groups"] = report.groups;

@@ -15,13 +15,12 @@ namespace penstock::diagnosis {
 
 std::string report_text(const Report& report);
 
-// {clusterId, verdict: healthy|warning|critical|unknown, brokers, topics, groups, leftOut,
+// {clusterId, verdict: healthy|warning|critical|unknown, state: [], brokers, topics, groups, leftOut,
 //  findings: [{number, reason, severity, subject, summary, evidence: [], remedies: [{what, command}],
 //  causes: [number]}], unseen: [{what, why}]}
 nlohmann::json report_json(const Report& report);
 
-// 0: notes at most; 2: something critical; 3: warnings; 1: it could look at nothing, or has reached no
-// broker and knows of no trouble.
+// Returns 0 for a healthy cluster, 1 if its health is unknown, 2 for a critical finding, and 3 for warnings.
 int exit_status(const Report& report);
 
 // The condition of a KafkaCluster that has the findings.

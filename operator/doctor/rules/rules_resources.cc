@@ -70,14 +70,19 @@ void check_resources(Case& found) {
   }
   for (const ResourceFacts::Problem& connector : resource.failed_connectors)
     check_connector(found, connector);
-  if (resource.unseen_generation != 0 && found.before.resource &&
-      found.before.resource->unseen_generation == resource.unseen_generation) {
-    Finding& finding =
-        found.add("OperatorAway", Severity::kWarning, "operator",
-                  fmt::format("The operator has not reconciled the latest change to KafkaCluster {}/{}",
-                              resource.ns, resource.name));
-    finding.evidence = {fmt::format("status.observedGeneration is behind metadata.generation ({})",
-                                    resource.unseen_generation)};
+  const auto& earlier = found.before.resource;
+  const bool is_stopped = resource.is_operator_stopped && earlier && earlier->is_operator_stopped;
+  if (is_stopped || (resource.unseen_generation != 0 && earlier &&
+                     earlier->unseen_generation == resource.unseen_generation)) {
+    Finding& finding = found.add(
+        "OperatorAway", Severity::kWarning, "operator",
+        is_stopped ? "No operator is running, so changes are not applied and every status may be outdated"
+                   : fmt::format("The operator has not reconciled the latest change to KafkaCluster {}/{}",
+                                 resource.ns, resource.name));
+    finding.evidence = {is_stopped
+                            ? "No pod of the operator is ready, and no operator holds its Lease"
+                            : fmt::format("status.observedGeneration is behind metadata.generation ({})",
+                                          resource.unseen_generation)};
     finding.remedies = {
         {"Check that the operator is running and watches this namespace",
          "kubectl" + found.kubeconfig() + " get pods -A -l app.kubernetes.io/name=penstock-operator"}};

@@ -23,6 +23,10 @@ namespace penstock::resources {
 inline constexpr const char* kProblemsName = "penstock-manifests";
 inline constexpr const char* kProblemsKey = "problems";
 
+// These locate the Lease of an operator that is installed with the defaults, or that runs locally.
+inline constexpr const char* kOperatorNamespace = "penstock-system";
+inline constexpr const char* kOperatorLease = "penstock-operator";
+
 struct ManifestDocument {
   int index = 0;  // From 1, counting the documents of the file. The items of a List share its index.
   int line = 0;   // Where it starts, from 1.

@@ -15,7 +15,7 @@ class Diagnose : public ::testing::Test {
  protected:
   Diagnose() {
     facts.wall_ms = 1'767'312'000'000;
-    facts.is_reached = true;
+    facts.is_reached = facts.has_topics = true;
     facts.quorum = {.state = QuorumFacts::kLed, .leader = 1, .voters = {{1, 0}, {2, 100}, {3, 100}}};
     for (const int id : {1, 2, 3}) {
       facts.brokers[id] = {.contact = {"b:9092", Contact::kAnswers}, .heard_ago_ms = 100, .gauges = Gauges{}};
@@ -366,6 +366,30 @@ TEST_F(Diagnose, CallsNoClusterHealthyWhoseBrokersItHasNotReached) {
   facts.resource->findings = {{.reason = "DiskFull", .severity = Severity::kCritical}};
   look();
   EXPECT_EQ(exit_status(report), 2);
+}
+
+TEST_F(Diagnose, CallsNoClusterHealthyWhoseTopicsAreHidden) {
+  facts.topics.clear();
+  facts.groups.clear();
+  facts.unlisted_topics = {"orders"};
+  look();
+  EXPECT_EQ(exit_status(report), 0) << "The topic may just have been created or deleted.";
+  look();
+  EXPECT_EQ(exit_status(report), 1);
+  EXPECT_TRUE(report_text(report).contains("this user is not authorized to describe 1 topic"));
+  EXPECT_FALSE(report_text(report).contains("No problems found"));
+}
+
+TEST_F(Diagnose, CallsNoClusterHealthyWhoseProblemHasJustBegun) {
+  look();
+  partition().isr = {1, 2};
+  EXPECT_EQ(look(), Reasons{});
+  EXPECT_EQ(exit_status(report), 1);
+}
+
+TEST_F(Diagnose, ReportsAStoppedOperatorWithoutAPendingChange) {
+  facts.resource = {.ns = "kafka", .name = "demo", .is_operator_stopped = true};
+  EXPECT_EQ(look_twice(), Reasons{"OperatorAway"});
 }
 
 TEST_F(Diagnose, TakesOneStickyBatchForNoHotPartition) {

@@ -1,0 +1,18 @@
+// Finds out whether an operator is running. Without one, the status of every resource may be outdated.
+//
+// Threads: the client's reactor.
+#pragma once
+
+#include "base/aio/task.h"
+#include "base/error.h"
+#include "operator/kube/client.h"
+
+namespace penstock::cli {
+
+inline constexpr const char* kOperatorCheck = "whether the operator is running";
+
+// Looks for a ready pod of the operator, and for a holder of its default Lease, which also covers an operator
+// outside Kubernetes. ERRORS: those of the client, if neither is found and the pods cannot be listed.
+aio::Task<base::Result<bool>> is_operator_running(kube::KubeClient& client);
+
+}  // namespace penstock::cli

@@ -13,7 +13,6 @@
 #include "cli/framework/output.h"
 #include "cli/framework/progress.h"
 #include "cli/framework/words.h"
-#include "cli/framework/yaml_text.h"
 #include "cli/view/json.h"
 #include "kafka/client/asking.h"
 #include "kafka/messages/describe_cluster_request.h"
@@ -145,20 +144,6 @@ Task<int> once(kafka::AdminClient& admin, aio::Reactor& reactor, const Run& run)
 }
 
 }  // namespace
-
-Result<Format> format_of(const Options& options) {
-  const std::string name = options.value_or("output", "table");
-  if (name == "table" || name == "text") return Format::kTable;
-  if (name == "json") return Format::kJson;
-  if (name == "yaml") return Format::kYaml;
-  return base::fail(Errc::kInvalidArgument,
-                    fmt::format("--output must be table, json or yaml, not '{}'", name));
-}
-
-std::string formatted(const nlohmann::json& json, Format format, bool is_one_of_many) {
-  if (format == Format::kYaml) return (is_one_of_many ? "---\n" : "") + yaml_text(json);
-  return view::text_of(json, is_one_of_many ? -1 : 2) + "\n";
-}
 
 void remember_cluster_options(const Options& options) {
   connection_option_words = option_words(options, {"bootstrap-server", "command-config"});

@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/client/admin_command.h"
+#include "cli/client/format.h"
 #include "cli/framework/command.h"
 #include "kafka/client/gap.h"
 
@@ -28,12 +29,6 @@ inline constexpr OptionSpec kTimeoutOption = {"timeout", "SECONDS",
 // The last options of a verb that changes something, and of one that shows something.
 #define PENSTOCK_CHANGE_OPTIONS kOutputOption, kBootstrapServerOption, kCommandConfigOption, kTimeoutOption
 #define PENSTOCK_SHOW_OPTIONS kWatchOption, kIntervalOption, PENSTOCK_CHANGE_OPTIONS
-
-enum class Format { kTable, kJson, kYaml };
-// ERRORS: kInvalidArgument.
-base::Result<Format> format_of(const Options& options);
-// `is_one_of_many`: JSON on one line, YAML behind "---". REQUIRES: not kTable.
-std::string formatted(const nlohmann::json& json, Format format, bool is_one_of_many = false);
 
 struct Answer {
   std::string text;                     // For people.

@@ -44,7 +44,13 @@ std::int32_t next_partition_in_turn(const rd_kafka_topic_t* topic, const void*, 
 
 void on_error(rd_kafka_t*, int, const char* reason, void*) { report_client_error(reason); }
 // The errors that matter come to on_error(); the log repeats them for every address and retry.
-void on_log(const rd_kafka_t*, int, const char*, const char*) {}
+// Only the log tells that a consumer has lost its position, and may skip records.
+void on_log(const rd_kafka_t*, int level, const char* facility, const char* text) {
+  constexpr int kWarning = 4;
+  if (level <= kWarning && std::string_view(facility) == "OFFSET" &&
+      std::string_view(text).contains("offset reset"))
+    fmt::print(stderr, "WARN {}\n", text);
+}
 
 // As getaddrinfo(), and without a node as freeaddrinfo().
 int resolve_by_detour(const char* node, const char* service, const addrinfo* hints, addrinfo** found, void*) {

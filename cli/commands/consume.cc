@@ -16,7 +16,6 @@
 #include "cli/records/console_consumer.h"
 #include "cli/records/console_formatter.h"
 #include "cli/records/group_protocol_consumer.h"
-#include "cli/records/range_lookup.h"
 #include "cli/records/schema_options.h"
 #include "cli/records/topic_consumer.h"
 
@@ -47,6 +46,12 @@ constexpr OptionSpec kConsumeOptions[] = {
     {"since", "TIME", "Start at this time, such as 2026-01-31T09:00:00Z, or this long ago, such as 15m."},
     {"until", "TIME", "Stop before the first record at or after this time. Implies --exit-at-end."},
     {"exit-at-end", "", "Exit at the current end of the topic. By default, this starts at the beginning."},
+    {"key", "KEY", "Print only records that have exactly this key.", 'k'},
+    {"search", "TEXT",
+     "Print only records that have this text, in any case, in their key, value or headers."},
+    {"where", "PATH=VALUE",
+     "Print only records whose value is JSON with this field, as in address.city=Paris."},
+    {"raw", "", "Print the bytes of keys and values, and decode them only for --key, --search and --where."},
     {"max-messages", "N", "Exit after consuming this many records."},
     {"timeout-ms", "MS", "Exit if no record arrives for this many milliseconds."},
     {"isolation-level", "LEVEL",
@@ -123,13 +128,31 @@ Result<base::Properties> read_consumer_properties(const Options& options) {
       reset));
 }
 
-Result<> read_range(const Options& options, ConsumeRequest& request) {
-  TRY_ASSIGN(request.range, read_record_range(options, base::SystemClock().wall_ms()));
-  if (!request.range) return {};
-  if (request.group || request.is_pattern)
+// Returns nothing for a request that librdkafka serves: a group, a pattern, or one of Kafka's tool.
+Result<std::optional<RecordRange>> read_range(const Options& options, const ConsumeRequest& request) {
+  const std::int64_t now_ms = base::SystemClock().wall_ms();
+  TRY_ASSIGN(std::optional<RecordRange> range, read_record_range(options, now_ms));
+  const bool has_filter = options.has("key") || options.has("search") || options.has("where");
+  if (range && (request.group || request.is_pattern))
     return refuse("--last, --since, --until and --exit-at-end cannot be combined with a group or --include");
-  if (!options.has("offset")) request.start_offset = RD_KAFKA_OFFSET_BEGINNING;
-  return {};
+  // A group would commit the offsets of records that were not printed.
+  if (has_filter && request.group)
+    return refuse("--key, --search and --where cannot be combined with a group");
+  if (!range && (request.group || request.is_pattern || is_kafka_tool_mode())) return std::nullopt;
+  if (!range) {
+    range =
+        RecordRange{.starts_at_end = request.start_offset == RD_KAFKA_OFFSET_END, .waits_for_topic = true};
+    if (range->starts_at_end && !options.has("offset")) {
+      if (property_or(request.consumer_properties, "auto.offset.reset", "") == "none") return std::nullopt;
+      if (const auto age_ms = offset_reset_duration_ms(request.consumer_properties))
+        range->since_ms = std::max<std::int64_t>(now_ms - *age_ms, 0);
+      range->starts_at_end = !range->since_ms;
+    }
+  }
+  range->partition = request.partition;
+  if (options.has("offset")) range->starts_at_end = request.start_offset == RD_KAFKA_OFFSET_END;
+  if (request.start_offset >= 0) range->start_offset = request.start_offset;
+  return range;
 }
 
 Result<ConsumeRequest> read_consume_request(const Options& options) {
@@ -160,7 +183,6 @@ Result<ConsumeRequest> read_consume_request(const Options& options) {
     return fail(Errc::kInvalidArgument, "The topic is required when partition is specified.");
   }
   if (partition) request.partition = static_cast<std::int32_t>(*partition);
-  TRY(read_range(options, request));
   TRY_ASSIGN(const ConsoleLimits limits, read_console_limits(options));
   request.messages_max = limits.messages_max;
   request.timeout_ms = limits.timeout_ms;
@@ -205,10 +227,8 @@ Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, 
     unwritten_bytes = 0;
     return consumer.checkpoint();
   };
-  if (request.range) TRY(start_at_range(consumer, request));
   auto last_record = Clock::now();
-  while (!is_interrupted() && !consumer.is_at_end() &&
-         (!request.messages_max || count < *request.messages_max)) {
+  while (!is_interrupted() && (!request.messages_max || count < *request.messages_max)) {
     int wait_ms = kPollMs;
     if (request.timeout_ms) {
       const auto idle =
@@ -223,20 +243,22 @@ Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, 
       TRY(write_out());
       continue;
     }
-    const std::size_t printed_bytes = formatter.print(rd_kafka_topic_name(message->rkt), to_output(*message));
-    ++count;
+    const std::string_view topic = rd_kafka_topic_name(message->rkt);
+    OutputRecord record = to_output(*message);
+    const bool is_selected = formatter.selects(topic, record);
+    const std::size_t printed_bytes = is_selected ? formatter.print(topic, std::move(record)) : 0;
+    count += is_selected ? 1 : 0;
     unwritten_bytes += std::max(printed_bytes, message->len) + sizeof(*message);
     if (unwritten_bytes >= kUnwrittenBytesMax) TRY(write_out());
     last_record = Clock::now();
   }
   TRY(write_out());
-  if (request.range && request.range->exits_at_end && !consumer.is_at_end() && count != request.messages_max)
-    return fail(Errc::kUnavailable, "Stopped before the end, because of an interrupt or --timeout-ms");
   return formatter.check_decoded();
 }
 
 // As in Kafka's tool, a consumer without a group joins one of its own, and by default commits nothing.
-Result<int> run_with_consumer_protocol(const Options& options, ConsumeRequest request) {
+Result<int> run_own_consumer(const Options& options, ConsumeRequest request,
+                             const std::optional<RecordRange>& range) {
   consumer::Settings settings;
   settings.group =
       request.group.value_or(fmt::format("console-consumer-{}", base::SystemRandom().below(UINT32_MAX)));
@@ -244,14 +266,17 @@ Result<int> run_with_consumer_protocol(const Options& options, ConsumeRequest re
   settings.topic = request.topic;
   settings.is_pattern = request.is_pattern;
   return run_group_protocol_consumer(options, std::move(settings), std::move(request.consumer_properties),
-                                     "console-consumer");
+                                     "console-consumer", range);
 }
 
 Result<int> run_consume(const Options& options) {
   TRY_ASSIGN(ConsumeRequest request, read_consume_request(options));
-  if (take_property(request.consumer_properties, "group.protocol") == "consumer") {
-    if (!request.partition && !request.range) return run_with_consumer_protocol(options, std::move(request));
-    // With --partition or a range, the consumer joins no group, so the protocol makes no difference.
+  TRY_ASSIGN(const auto range, read_range(options, request));
+  const bool has_new_protocol = take_property(request.consumer_properties, "group.protocol") == "consumer";
+  if (range || (has_new_protocol && !request.partition))
+    return run_own_consumer(options, std::move(request), range);
+  if (has_new_protocol) {
+    // With --partition, the consumer joins no group, so the protocol makes no difference.
     request.consumer_properties.erase("group.remote.assignor");
   }
   request.consumer_properties.erase("bootstrap.servers");
@@ -284,6 +309,7 @@ const Command consume_command = {
         "examples:\n"
         "  penstock consume orders --last 10 --exit-at-end --schema-registry http://localhost:8081\n"
         "  penstock consume orders --since 2h --until 1h --value-schema order.proto\n"
+        "  penstock consume orders --exit-at-end --key id7 --where status=failed -o json\n"
         "  penstock consume test --from-beginning --max-messages 10 -o json\n"
         "  kafka-console-consumer.sh --topic test --from-beginning --property print.key=true\n"
         "  kafka-console-consumer.sh --topic test --group readers --timeout-ms 5000\n"

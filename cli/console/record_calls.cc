@@ -29,7 +29,7 @@ Result<RecordQuery> query_of(const Json& values) {
     return fail(Errc::kInvalidArgument, "The search text is too long.");
   if (const auto field = text_in(values, "field")) {
     if (field->size() > kSearchBytesMax) return fail(Errc::kInvalidArgument, "The field filter is too long.");
-    TRY_ASSIGN(query.field, FieldFilter::parse(*field));
+    TRY_ASSIGN(query.field, decode::FieldFilter::parse(*field));
   }
   return query;
 }

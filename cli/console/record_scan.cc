@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/base64.h"
-#include "base/json_string.h"
+#include "base/text_decoding.h"
 
 namespace penstock::console {
 
@@ -25,13 +25,6 @@ struct Cuts {
 constexpr Cuts kInList{4 << 10, 256, 20};
 constexpr Cuts kWhole{1 << 20, 4 << 10, 500};
 
-RE2::Options literal_in_any_case() {
-  RE2::Options options(RE2::Quiet);
-  options.set_literal(true);
-  options.set_case_sensitive(false);
-  return options;
-}
-
 struct DecodedRecord {
   std::optional<decode::DecodedField> key{}, value{};
 };
@@ -46,7 +39,7 @@ class Scanner {
       : batches_(fetched.batches, std::move(fetched.aborted)),
         last_stable_(fetched.last_stable),
         query_(query),
-        text_(query.text.value_or(""), literal_in_any_case()),
+        text_(query.text.value_or("")),
         step_{.next = query.from} {}
 
   Result<Step> scan() {
@@ -133,14 +126,11 @@ class Scanner {
     ++step_.dropped;
   }
 
-  bool has_text(Bytes bytes) const {
-    return bytes && RE2::PartialMatch({base::as_text(*bytes).data(), bytes->size()}, text_);
-  }
+  bool has_text(Bytes bytes) const { return text_.matches(bytes.transform(base::as_text)); }
 
   bool has_key(const kafka::Record& record, const DecodedRecord& decoded) const {
-    if (!query_.key || (record.key && base::as_text(*record.key) == *query_.key)) return true;
-    if (!json_bytes(decoded.key)) return false;
-    return *decoded.key->json == *query_.key || *decoded.key->json == base::json_string(*query_.key);
+    return !query_.key || decode::is_wanted_key(*query_.key, record.key.transform(base::as_text),
+                                                json_bytes(decoded.key).transform(base::as_text));
   }
 
   bool has_text(const kafka::Record& record, const DecodedRecord& decoded) const {
@@ -191,19 +181,19 @@ class Scanner {
   kafka::CommittedCursor batches_;
   const std::int64_t last_stable_;
   const RecordQuery& query_;
-  const RE2 text_;
+  const decode::TextFilter text_;
   kafka::Decompressor decompressor_;
   Step step_;
   std::size_t decoded_bytes_ = 0;
 };
 
 Json json_of(const std::optional<Field>& field) {
-  static const RE2 kText(R"([^\x00-\x08\x0b\x0c\x0e-\x1f]*)");
+  static const RE2 kControl(R"([\x00-\x08\x0b\x0c\x0e-\x1f])", RE2::Latin1);
   Json json;
   if (!field) return json;
   json["size"] = field->size;
   json["cut"] = field->bytes.size() < field->size;
-  const bool is_text = RE2::FullMatch(field->bytes, kText);
+  const bool is_text = base::is_well_formed_utf8(field->bytes) && !RE2::PartialMatch(field->bytes, kControl);
   json[is_text ? "text" : "base64"] = is_text ? field->bytes : base::encode_base64(field->bytes);
   if (!field->decoded) return json;
   if (!field->decoded->json) {

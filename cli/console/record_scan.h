@@ -16,8 +16,8 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "cli/console/field_filter.h"
 #include "cli/decode/field_decoder.h"
+#include "cli/decode/record_filter.h"
 #include "kafka/client/committed_cursor.h"
 
 namespace penstock::console {
@@ -25,10 +25,10 @@ namespace penstock::console {
 inline constexpr std::size_t kStepBytesMax = 16 << 20;
 
 struct RecordQuery {
-  std::int64_t from = 0, to = 0;       // `to` is not included.
-  std::optional<std::string> key{};    // The whole key.
-  std::optional<std::string> text{};   // Anywhere in key, value or headers, in any case.
-  std::optional<FieldFilter> field{};  // It applies to the value, decoded or plain JSON.
+  std::int64_t from = 0, to = 0;               // `to` is not included.
+  std::optional<std::string> key{};            // The whole key.
+  std::optional<std::string> text{};           // Anywhere in key, value or headers, in any case.
+  std::optional<decode::FieldFilter> field{};  // It applies to the value, decoded or plain JSON.
   std::size_t limit = 1;
   bool keeps_last = false;  // Of more than `limit`. Else the step ends with the last that fits.
   bool is_whole = false;    // Fields are cut at a megabyte, not at a few kilobytes.

@@ -70,7 +70,7 @@ ReadResult read_from(const FetchedBatches& fetched, Position from, kafka::Aborte
   Position position = from;
   kafka::Decompressor decompressor;
   kafka::CommittedCursor batches(fetched.bytes, std::move(aborted));
-  while (true) {
+  while (position.offset < fetched.end) {
     const auto next = batches.next();
     if (!next) return {position, unreadable(fetched, position.offset, next.error())};
     if (!*next) return {position};
@@ -78,7 +78,8 @@ ReadResult read_from(const FetchedBatches& fetched, Position from, kafka::Aborte
     base::Result<> written;
     const auto is_read = visit_records(batch, settings, decompressor, [&](const kafka::Record& record) {
       if (batch.is_control() || batches.is_aborted() || record.offset.value() < position.offset) return true;
-      if (!sink.wants_records()) return false;
+      if (record.offset.value() >= fetched.end) position.offset = fetched.end;
+      if (record.offset.value() >= fetched.end || !sink.wants_records()) return false;
       written = sink.write(consumed(fetched, batch, record));
       if (!written) return false;
       position = {record.offset.value() + 1, batch.leader_epoch().value()};
@@ -90,6 +91,7 @@ ReadResult read_from(const FetchedBatches& fetched, Position from, kafka::Aborte
     if (batch.next_offset().value() > position.offset)
       position = {batch.next_offset().value(), batch.leader_epoch().value()};
   }
+  return {position};
 }
 
 ShareReadResult read_acquired(const FetchedBatches& fetched, std::vector<AcquiredRange> acquired,

@@ -23,6 +23,7 @@ struct FetchedBatches {
   std::string_view topic;
   std::int32_t partition = 0;
   base::ByteSpan bytes;
+  std::int64_t end = INT64_MAX;  // read_from() stops before this offset.
 };
 
 struct Position {

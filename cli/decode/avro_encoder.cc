@@ -65,6 +65,7 @@ class AvroEncoder {
   AvroEncoder(const AvroTypes& types, bool is_avro_json, std::string& out)
       : types_(types), is_avro_json_(is_avro_json), out_(out) {}
 
+  // In the plain form, this returns whether a value could be read as naming its branch.
   bool has_named_branch() const { return has_named_branch_; }
   // After encode(), watched_value() returns the value that wrote the byte at this offset.
   void watch(std::size_t offset) { watched_offset_ = offset; }
@@ -163,13 +164,16 @@ class AvroEncoder {
 
   Matched<> write_record(const AvroType& type, const JsonValue& value, int depth) {
     if (!value.is_object()) return expected_at(value, "an object");
+    // Most values have the fields in the schema's order, and then none needs a lookup.
+    const bool is_in_order =
+        std::ranges::equal(value.items, type.fields, {}, &JsonValue::name, &AvroField::name);
     for (const JsonValue& field : value.items) {
-      if (!type.positions.contains(field.name))
+      if (!is_in_order && !type.positions.contains(field.name))
         return mismatch_at(field, type.full_name + " has no such field");
     }
     for (std::size_t i = 0; i < type.fields.size(); ++i) {
       const AvroField& field = type.fields[i];
-      if (const JsonValue* given = value.find(field.name)) {
+      if (const JsonValue* given = is_in_order ? &value.items[i] : value.find(field.name)) {
         TRY(write(child(type, i), *given, depth + 1));
         continue;
       }
@@ -218,6 +222,7 @@ class AvroEncoder {
 
   Matched<> write_union(const AvroType& type, const JsonValue& value, int depth) {
     std::optional<Mismatch> deepest;
+    has_named_branch_ = has_named_branch_ || named_branch(type, value);
     for (const BranchFit fit : {BranchFit::kExact, BranchFit::kLossless, BranchFit::kConverted}) {
       for (std::size_t i = 0; i < type.children.size(); ++i) {
         if (branch_fit(child(type, i), value) != fit) continue;
@@ -301,8 +306,9 @@ base::Result<> check_same_in_avro_json(const AvroTypes& types, const JsonValue& 
 base::Result<> append_avro(const AvroTypes& types, const JsonValue& value, bool has_schema_id, AvroJson form,
                            std::string& out) {
   const std::size_t start = out.size();
-  TRY(AvroEncoder(types, form == AvroJson::kAvro, out).encode(value, has_schema_id));
-  if (form != AvroJson::kUnspecified) return {};
+  AvroEncoder encoder(types, form == AvroJson::kAvro, out);
+  TRY(encoder.encode(value, has_schema_id));
+  if (form != AvroJson::kUnspecified || !encoder.has_named_branch()) return {};
   return check_same_in_avro_json(types, value, has_schema_id, std::string_view(out).substr(start));
 }
 

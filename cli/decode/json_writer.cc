@@ -21,6 +21,21 @@ void write_digits(JsonWriter& out, Number value) {
   out.raw(std::string_view(digits, std::to_chars(digits, digits + sizeof(digits), value).ptr));
 }
 
+// Returns the size of the prefix that is ASCII and needs no escape. The compiler vectorizes the inner loop.
+std::size_t plain_prefix_bytes(std::string_view text) {
+  constexpr std::size_t kBlock = 16;
+  const auto is_special = [](char c) { return c < 0x20 || c == '"' || c == '\\'; };
+  std::size_t size = 0;
+  for (; size + kBlock <= text.size(); size += kBlock) {
+    std::uint8_t found = 0;
+    for (std::size_t i = 0; i < kBlock; ++i)
+      found |= static_cast<std::uint8_t>(is_special(text.data()[size + i]));
+    if (found != 0) break;
+  }
+  while (size < text.size() && !is_special(text[size])) ++size;
+  return size;
+}
+
 }  // namespace
 
 base::Error JsonWriter::limit_error(int depth) {
@@ -45,14 +60,12 @@ base::Result<> JsonWriter::string(std::string_view text) {
   constexpr std::string_view kHexDigits = "0123456789abcdef";
   text_ += '"';
   std::size_t written = 0;
-  for (std::size_t at = 0; at < text.size();) {
+  for (std::size_t at = 0; (at += plain_prefix_bytes(text.substr(at))) < text.size();) {
     const auto byte = static_cast<std::uint8_t>(text[at]);
     if (byte >= 0x80) {
       const std::size_t size = base::utf8_sequence_bytes(text.substr(at));
       if (size == 0) return base::fail(base::Errc::kCorrupt, "a string is not valid UTF-8");
       at += size;
-    } else if (byte >= 0x20 && byte != '"' && byte != '\\') {
-      ++at;
     } else {
       text_ += text.substr(written, at - written);
       const std::size_t named = std::string_view("\"\\\n\r\t").find(text[at]);

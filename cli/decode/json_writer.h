@@ -46,6 +46,8 @@ class JsonWriter {
   void number(float value);
   void number(double value);
 
+  const std::string& text() const { return text_; }
+  void truncate(std::size_t size) { text_.resize(size); }
   std::string take() { return std::move(text_); }
 
  private:

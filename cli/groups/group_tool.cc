@@ -56,6 +56,8 @@ int validate_regex(const std::string& text) {
   return 0;
 }
 
+}  // namespace
+
 Result<ResetPlan> read_reset_plan_file(const GroupRequest& request) {
   if (request.plan_file.empty()) return ResetPlan();
   TRY_ASSIGN(const std::string text, read_file_up_to(request.plan_file, kPartitionFileBytesMax));
@@ -64,8 +66,6 @@ Result<ResetPlan> read_reset_plan_file(const GroupRequest& request) {
   if (!plan) return fail(plan.error().context(request.plan_file));
   return plan;
 }
-
-}  // namespace
 
 Result<int> run_group_tool(const Options& options, GroupKind kind) {
   const UnusedOptions unused = is_kafka_tool_mode() ? UnusedOptions::kIgnore : UnusedOptions::kRefuse;

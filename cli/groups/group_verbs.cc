@@ -12,6 +12,7 @@
 #include "cli/framework/verbs.h"
 #include "cli/framework/words.h"
 #include "cli/groups/group_admin.h"
+#include "cli/groups/group_tool.h"
 #include "cli/kube/names.h"
 #include "cli/view/json.h"
 #include "operator/doctor/rules/words.h"
@@ -176,7 +177,7 @@ Result<> check_empty(const view::DescribedGroup& group) {
                                            command_line("groups describe", group.id)));
 }
 
-Task<Result<Answer>> reset(Asked asked, GroupRequest request) {
+Task<Result<Answer>> reset(Asked asked, GroupRequest request, Offsets from_file) {
   const std::string& id = asked.options.positional().front();
   const auto group = co_await view::describe_any_group(asked.admin, id);
   const bool is_new = group ? group->state == "Dead" : group.error().code() == Errc::kNotFound;
@@ -199,7 +200,7 @@ Task<Result<Answer>> reset(Asked asked, GroupRequest request) {
         request.topics.push_back({where.topic, {}});
     }
   }
-  CO_TRY_ASSIGN(const Offsets after, co_await new_offsets(asked.admin, id, request, {}));
+  CO_TRY_ASSIGN(const Offsets after, co_await new_offsets(asked.admin, id, request, std::move(from_file)));
   if (after.empty())
     co_return fail(Errc::kNotFound,
                    "the group has no committed offsets.\n"
@@ -273,13 +274,28 @@ Result<int> run_list_groups(const Options& options) {
 
 Result<int> run_reset(const Options& options) {
   GroupRequest request{.executes = options.has("execute"), .is_quiet = true};
+  if (const auto path = options.value("from-file")) {
+    if (options.has("to") || options.has("topic"))
+      return fail(Errc::kInvalidArgument, "--from-file cannot be combined with --to or --topic");
+    const std::string& id = options.positional().front();
+    request.reset_to = ResetTo::kFile;
+    request.groups = {id};
+    request.plan_file = *path;
+    TRY_ASSIGN(ResetPlan plan, read_reset_plan_file(request));
+    if (plan[id].empty())
+      return fail(Errc::kInvalidArgument, fmt::format("{} has no rows for group '{}'", *path, printable(id)));
+    if (plan.size() > 1)
+      fmt::print(stderr, "warning: ignoring the rows of {}\n", counted(std::ssize(plan) - 1, "other group"));
+    return run_answer(options, "finding offsets",
+                      [&](Asked asked) { return reset(asked, request, plan[id]); });
+  }
   TRY(read_target(options.value_or("to", ""), request));
   for (const std::string& text : options.values("topic")) {
     TRY_ASSIGN(TopicScope scope, read_topic_scope(text));
     request.topics.push_back(std::move(scope));
   }
   request.all_topics = request.topics.empty();
-  return run_answer(options, "finding offsets", [&](Asked asked) { return reset(asked, request); });
+  return run_answer(options, "finding offsets", [&](Asked asked) { return reset(asked, request, {}); });
 }
 
 constexpr OptionSpec kListGroupsOptions[] = {
@@ -293,6 +309,8 @@ constexpr OptionSpec kResetOptions[] = {
     {"topic", "TOPIC",
      "Topic, or TOPIC:0,1 for partitions, to reset. Repeatable (default: all with committed offsets).", 't',
      true},
+    {"from-file", "FILE",
+     "CSV file of new offsets, with the rows TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET."},
     {"execute", "", "Commit the new offsets. Without this option, they are only shown."},
     PENSTOCK_CHANGE_OPTIONS,
 };

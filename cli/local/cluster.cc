@@ -97,11 +97,15 @@ class UpRun {
         background_(background) {}
 
   Result<int> run() {
-    TRY_ASSIGN(plan_, choose_start_plan(home_, options_.manifests, options_.is_secure));
+    TRY_ASSIGN(plan_, choose_start_plan(home_, options_.manifests, options_.is_secure, options_.port));
     const Result<HomeLock> lock = HomeLock::acquire(home_, HomeLock::Role::kSupervisor);
     if (!lock && lock.error().code() != Errc::kConflict) return fail(lock.error());
     const local::ProcessId runtime = find_program(home_, kRuntimeProgram);
     if (runtime) TRY(check_same_manifests(runtime));
+    if (const int port = runtime && plan_.port != 0 ? read_listener_ports(plan_).bootstrap : plan_.port;
+        port != plan_.port)
+      return fail(Errc::kConflict, fmt::format("The cluster is already running on port {}. Run `{}` first.",
+                                               port, stop_command()));
     // The home contains Secrets, such as the admin token and the pods' private keys.
     if (::chmod(home_.path().c_str(), 0700) != 0)
       return fail(base::Error::from_errno(errno, "Failed to restrict access to " + home_.path()));
@@ -138,7 +142,8 @@ class UpRun {
     if (taken == ports_.all.end()) return {};
     return fail(Errc::kUnavailable,
                 fmt::format("Port {0} is in use by another program or another local cluster. Find it with "
-                            "`ss -ltnp 'sport = :{0}'`, stop it, and try again.",
+                            "`ss -ltnp 'sport = :{0}'`, stop it, and try again, or choose another with "
+                            "`penstock up --port PORT`.",
                             *taken));
   }
 

@@ -16,6 +16,7 @@ struct UpOptions {
   std::optional<std::string> manifests;
   // Messages name scripts/quickstart, and a foreground run attaches to a cluster that is already running.
   bool is_quickstart = false;
+  int port = 0;  // If this is 0, the port stays as it is.
 };
 
 // Both return the exit status, and print their errors.

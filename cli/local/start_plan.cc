@@ -12,6 +12,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/disk.h"
+#include "base/text.h"
 #include "cli/kube/manifests.h"
 #include "cli/local/default_storage.h"
 #include "operator/doctor/rules/words.h"
@@ -54,13 +55,22 @@ Result<std::optional<StartPlan>> read_last_start(const LocalHome& home) {
               home.file(kLastStartFile) + " is corrupt. Name the manifests with --manifests.");
 }
 
+std::string default_manifest_with(bool is_secure, int port) {
+  const std::string text = with_default_storage(default_manifest_text(is_secure));
+  if (is_secure && port != 0) return base::replace_all(text, "port: 9094", fmt::format("port: {}", port));
+  if (port == 0 || port == resources::kClientPort) return text;
+  return base::replace_all(
+      text, "\n  replicas: 3\n",
+      fmt::format("\n  replicas: 3\n  listeners:\n  - name: client\n    port: {}\n", port));
+}
+
 bool is_unmodified_default(const LocalHome& home, const StartPlan& plan) {
   for (const bool is_secure : {false, true}) {
     if (plan.manifests != home.file(default_manifest_name(is_secure))) continue;
     // Deleting the file is how a user restores the default.
     const Result<std::string> text = read_whole_file(plan.manifests);
     if (!text) return text.error().code() == Errc::kNotFound;
-    return *text == with_default_storage(default_manifest_text(is_secure));
+    return *text == default_manifest_with(is_secure, read_listener_ports(plan).bootstrap);
   }
   return false;
 }
@@ -137,7 +147,7 @@ bool is_address_in_use(int family, const Address& address) {
 }  // namespace
 
 Result<StartPlan> choose_start_plan(const LocalHome& home, const std::optional<std::string>& manifests,
-                                    bool is_secure) {
+                                    bool is_secure, int port) {
   if (manifests) {
     TRY_ASSIGN(std::string path, resolve_manifests(*manifests));
     TRY(check_cluster_stays(home, path));
@@ -147,8 +157,14 @@ Result<StartPlan> choose_start_plan(const LocalHome& home, const std::optional<s
   TRY_ASSIGN(const std::optional<StartPlan> last, read_last_start(home));
   if (!last) TRY(check_no_unrecorded_cluster(home, is_secure));
   is_secure = is_secure || (last && last->is_secure);
-  if (!last || is_unmodified_default(home, *last))
-    return StartPlan{home.file(default_manifest_name(is_secure)), is_secure};
+  const StartPlan usual{home.file(default_manifest_name(is_secure)), is_secure, false, port};
+  const bool is_default = !last || is_unmodified_default(home, *last);
+  if (port != 0 && !(is_default && is_unmodified_default(home, usual))) {
+    return fail(Errc::kConflict,
+                fmt::format("--port changes only the default manifest. Set spec.listeners in {} instead.",
+                            is_default ? usual.manifests : last->manifests));
+  }
+  if (is_default) return usual;
   if (is_secure && !last->is_secure) {
     return fail(Errc::kConflict,
                 fmt::format("The cluster was last started with {}, and the secure default would delete the "
@@ -167,8 +183,8 @@ Result<StartPlan> choose_start_plan(const LocalHome& home, const std::optional<s
 Result<> write_default_manifest(const LocalHome& home, const StartPlan& plan) {
   const char* name = default_manifest_name(plan.is_secure);
   std::error_code ignored;
-  if (plan.manifests != home.file(name) || fs::exists(plan.manifests, ignored)) return {};
-  return home.write(name, with_default_storage(default_manifest_text(plan.is_secure)));
+  if (plan.manifests != home.file(name) || (plan.port == 0 && fs::exists(plan.manifests, ignored))) return {};
+  return home.write(name, default_manifest_with(plan.is_secure, plan.port));
 }
 
 Result<> record_start(const LocalHome& home, const StartPlan& plan) {

@@ -16,6 +16,7 @@ struct StartPlan {
   std::string manifests;  // The absolute path of a file or directory.
   bool is_secure = false;
   bool is_reused = false;  // No option named the manifests, and they are those of the last start.
+  int port = 0;            // Unless this is 0, the default manifest is written again with this port.
 };
 
 // The runtime deletes the objects that its manifests no longer contain. So without `manifests`, a cluster
@@ -24,7 +25,7 @@ struct StartPlan {
 // manifests, or if `manifests` would delete the last start's KafkaCluster and define no other; kCorrupt if
 // the record of the last start cannot be read.
 base::Result<StartPlan> choose_start_plan(const LocalHome& home, const std::optional<std::string>& manifests,
-                                          bool is_secure);
+                                          bool is_secure, int port = 0);
 // Writes the default manifest if the plan uses it and it does not exist yet.
 base::Result<> write_default_manifest(const LocalHome& home, const StartPlan& plan);
 base::Result<> record_start(const LocalHome& home, const StartPlan& plan);

@@ -1,37 +1,22 @@
 #include "cli/records/console_formatter.h"
 
-#include <cctype>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
 #include <cstdio>
 #include <list>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include "cli/client/client_config.h"
 #include "cli/client/kafka_tool.h"
 #include "cli/client/tool_rules.h"
 #include "cli/framework/output.h"
 #include "cli/framework/refuse.h"
+#include "cli/records/record_json.h"
 
 namespace penstock::cli {
-namespace {
-
-nlohmann::json schema_json(const DecodedPart& part) {
-  nlohmann::json json;
-  json["type"] = part.schema_type;
-  if (!part.record_type.empty()) json["name"] = part.record_type;
-  if (part.schema_id && part.schema_id->guid.empty()) json["id"] = part.schema_id->number;
-  if (part.schema_id && !part.schema_id->guid.empty()) json["guid"] = part.schema_id->guid;
-  return json;
-}
-
-// JSON has no number for NaN and the infinities.
-std::string json_text_of(const DecodedPart& part) {
-  const bool is_word = part.schema_type.empty() && std::isdigit(part.text->back()) == 0;
-  return is_word ? '"' + *part.text + '"' : *part.text;
-}
-
-}  // namespace
 
 base::Result<ConsoleFormatter> ConsoleFormatter::of(const Options& options) {
   TRY(allow_one(options, "property,formatter-property"));
@@ -48,7 +33,43 @@ base::Result<ConsoleFormatter> ConsoleFormatter::of(const Options& options) {
   TRY_ASSIGN(RecordDecoder decoder, RecordDecoder::of(options, formatting));
   ConsoleFormatter formatter(formatting, format, std::move(decoder));
   formatter.tolerates_failures_ = options.has("skip-message-on-error");
+  formatter.is_raw_ = options.has("raw");
+  formatter.key_filter_ = options.value("key");
+  if (const auto text = options.value("search")) formatter.text_filter_.emplace(*text);
+  if (const auto field = options.value("where")) {
+    TRY_ASSIGN(formatter.field_filter_, decode::FieldFilter::parse(*field));
+  }
+  if (::isatty(STDOUT_FILENO) == 1) return formatter;
+  formatter.warns_of_ambiguity_ = !is_kafka_tool_mode();
+  static std::array<char, 64 << 10> buffer;
+  std::setvbuf(stdout, buffer.data(), _IOFBF, buffer.size());
   return formatter;
+}
+
+bool ConsoleFormatter::passes_filters(std::string_view topic, const OutputRecord& record) {
+  bool has_failed = false;
+  const auto json_of =
+      [&has_failed](const std::optional<DecodedPart>& part) -> std::optional<std::string_view> {
+    has_failed |= part && !part->text;
+    return part && part->text ? std::optional<std::string_view>(*part->text) : std::nullopt;
+  };
+  const auto reject = [&] {
+    unsearched_count_ += has_failed ? 1 : 0;
+    return false;
+  };
+  const auto key = key_filter_ || text_filter_ ? decoder_.decode_key(topic, record) : std::nullopt;
+  if (key_filter_ && !decode::is_wanted_key(*key_filter_, record.key, json_of(key))) return reject();
+  const auto value = text_filter_ || field_filter_ ? decoder_.decode_value(topic, record) : std::nullopt;
+  const auto json = value ? json_of(value) : record.value;
+  if (field_filter_ && !(json && field_filter_->matches(*json))) return reject();
+  const auto has_text = [this](std::optional<std::string_view> bytes) {
+    return text_filter_->matches(bytes);
+  };
+  return !text_filter_ || has_text(record.key) || has_text(record.value) || has_text(json_of(key)) ||
+         has_text(json_of(value)) ||
+         std::ranges::any_of(record.headers,
+                             [&](const auto& one) { return has_text(one.first) || has_text(one.second); }) ||
+         reject();
 }
 
 std::size_t ConsoleFormatter::print(std::string_view topic, OutputRecord record) {
@@ -106,42 +127,43 @@ void ConsoleFormatter::format_text(std::string_view topic, OutputRecord& record)
     }
     add_failure(name, topic, record, part->text.error());
   };
-  if (printer_.prints_key()) replace("key", decoder_.decode_key(topic, record), record.key);
-  if (printer_.prints_value()) replace("value", decoder_.decode_value(topic, record), record.value);
+  if (printer_.prints_key() && !is_raw_) replace("key", decoder_.decode_key(topic, record), record.key);
+  if (printer_.prints_value() && !is_raw_)
+    replace("value", decoder_.decode_value(topic, record), record.value);
   for (auto& header : record.headers) {
     if (printer_.prints_headers()) replace("header", decoder_.decode_header(header.second), header.second);
   }
   printer_.append(record, text_);
+  if (const char* why = warns_of_ambiguity_ ? printer_.ambiguity_of(record) : nullptr) {
+    warns_of_ambiguity_ = false;
+    fmt::print(
+        stderr,
+        "WARN The record at offset {} of {}-{} {}, which text output cannot represent. Use -o json, and "
+        "copy records with `penstock produce --input json`.\n",
+        record.offset, topic, record.partition, why);
+  }
 }
 
 void ConsoleFormatter::format_structured(std::string_view topic, OutputRecord& record) {
-  const std::pair<std::string, std::optional<DecodedPart>> parts[] = {
-      {"key", decoder_.decode_key(topic, record)}, {"value", decoder_.decode_value(topic, record)}};
-  if (parts[0].second && parts[0].second->text) record.key.reset();
-  if (parts[1].second && parts[1].second->text) record.value.reset();
-  nlohmann::json json = record_json(topic, record);
-  // In JSON, a decoded part is appended as text, which keeps the order of its fields and all its digits.
-  std::string appended;
-  for (const auto& [name, part] : parts) {
-    if (!part) continue;
-    if (!part->text) {
-      add_failure(name, topic, record, part->text.error());
-      json[name + "Error"] = part->text.error().what();
-      continue;
-    }
-    if (!part->schema_type.empty()) json[name + "Schema"] = schema_json(*part);
-    if (format_ == Format::kYaml) {
-      json[name] = nlohmann::json::parse(json_text_of(*part), nullptr, false);
-    } else {
-      json.erase(name);
-      appended += fmt::format(",\"{}\":{}", name, json_text_of(*part));
-    }
+  const auto key = is_raw_ ? std::nullopt : decoder_.decode_key(topic, record);
+  const auto value = is_raw_ ? std::nullopt : decoder_.decode_value(topic, record);
+  if (key && !key->text) add_failure("key", topic, record, key->text.error());
+  if (value && !value->text) add_failure("value", topic, record, value->text.error());
+  json_.truncate(0);
+  write_record_json(topic, record, key, value, json_);
+  json_.raw('\n');
+  if (format_ == Format::kYaml) {
+    text_ = json_as_yaml(json_.text());
+  } else {
+    text_ = json_.text();
   }
-  text_ = formatted(json, format_, true);
-  if (!appended.empty()) text_.insert(text_.rfind('}'), appended);
 }
 
 base::Result<> ConsoleFormatter::check_decoded() const {
+  if (unsearched_count_ > 0 && !tolerates_failures_)
+    return base::fail(base::Errc::kCorrupt,
+                      fmt::format("Failed to decode {} of the records, so the filter may have missed them",
+                                  unsearched_count_));
   if (failure_count_ == 0 || tolerates_failures_) return {};
   return base::fail(
       base::Errc::kCorrupt,

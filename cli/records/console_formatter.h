@@ -10,7 +10,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/client/answer.h"
+#include "cli/client/format.h"
+#include "cli/decode/json_writer.h"
+#include "cli/decode/record_filter.h"
 #include "cli/framework/options.h"
 #include "cli/records/record_decoder.h"
 #include "cli/records/record_printer.h"
@@ -23,6 +25,10 @@ class ConsoleFormatter {
   // ERRORS: kInvalidArgument, and those of reading a file.
   static base::Result<ConsoleFormatter> of(const Options& options);
 
+  // Returns whether the record passes --key, --search and --where.
+  bool selects(std::string_view topic, const OutputRecord& record) {
+    return (!key_filter_ && !text_filter_ && !field_filter_) || passes_filters(topic, record);
+  }
   // Writes a record to the buffer of standard output, and returns the number of bytes.
   std::size_t print(std::string_view topic, OutputRecord record);
   // Like print(), but prints nothing of a record with a part that cannot be decoded. ERRORS: kCorrupt.
@@ -35,6 +41,7 @@ class ConsoleFormatter {
   ConsoleFormatter(const base::Properties& properties, Format format, RecordDecoder decoder)
       : printer_(properties), format_(format), decoder_(std::move(decoder)) {}
 
+  bool passes_filters(std::string_view topic, const OutputRecord& record);
   // Sets text_ and failures_.
   void format_record(std::string_view topic, OutputRecord& record);
   void add_failure(std::string_view part, std::string_view topic, const OutputRecord& record,
@@ -46,6 +53,13 @@ class ConsoleFormatter {
   RecordPrinter printer_;
   Format format_;
   RecordDecoder decoder_;
+  std::optional<std::string> key_filter_;
+  std::optional<decode::TextFilter> text_filter_;
+  std::optional<decode::FieldFilter> field_filter_;
+  bool is_raw_ = false;  // The decoder serves only the filters.
+  bool warns_of_ambiguity_ = false;
+  std::int64_t unsearched_count_ = 0;  // The filters rejected this many records that could not be decoded.
+  decode::JsonWriter json_;
   bool tolerates_failures_ = false;
   std::int64_t failure_count_ = 0;
   std::string text_;

@@ -11,7 +11,6 @@
 #include "base/config.h"
 #include "base/error.h"
 #include "cli/client/rdkafka_handle.h"
-#include "cli/records/record_range.h"
 
 namespace penstock::cli {
 
@@ -22,8 +21,6 @@ struct ConsumeRequest {
   std::optional<std::string> group;
   std::optional<std::int32_t> partition;
   std::int64_t start_offset = RD_KAFKA_OFFSET_END;  // This is where `partition` starts.
-  // If this is set, there is no group and no pattern, and start_at_range() assigns the partitions.
-  std::optional<RecordRange> range;
   std::optional<std::int64_t> messages_max;
   std::optional<std::int64_t> timeout_ms;
   base::Properties consumer_properties;  // The caller has validated them.

@@ -85,7 +85,7 @@ ConsumerPositions::ConsumerPositions(const ConsumeRequest& request)
 Result<> ConsumerPositions::configure(RdKafkaConfig& config) {
   TRY(config.set("enable.auto.commit", commits_ ? "true" : "false"));
   TRY(config.set("enable.auto.offset.store", "false"));
-  TRY(config.set("enable.partition.eof", commits_ || request_.range ? "true" : "false"));
+  TRY(config.set("enable.partition.eof", commits_ ? "true" : "false"));
   rd_kafka_conf_set_opaque(config.raw(), this);
   rd_kafka_conf_set_offset_commit_cb(config.raw(), report_failed_commits);
   // Without a rebalance callback, a cooperative consumer of librdkafka 2.0 does not leave its group when it

@@ -1,7 +1,6 @@
 #include "cli/records/group_protocol_consumer.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "base/config_text.h"
@@ -12,8 +11,8 @@
 #include "cli/consumer/group_consumer.h"
 #include "cli/consumer/share_consumer.h"
 #include "cli/framework/interrupt.h"
-#include "cli/framework/output.h"
-#include "cli/records/console_formatter.h"
+#include "cli/records/console_sink.h"
+#include "cli/records/range_consumer.h"
 
 namespace penstock::cli {
 namespace {
@@ -27,63 +26,6 @@ constexpr std::string_view kGroupProtocolProperties =
     "group.id,group.instance.id,group.protocol,group.remote.assignor,isolation.level,key.deserializer,"
     "max.partition.fetch.bytes,max.poll.interval.ms,max.poll.records,metadata.max.age.ms,"
     "share.acknowledgement.mode,share.acquire.mode,value.deserializer";
-
-class ConsoleSink final : public consumer::RecordSink {
- public:
-  ConsoleSink(ConsoleFormatter formatter, ConsoleLimits limits, consumer::GroupType type)
-      : formatter_(std::move(formatter)), limits_(limits), type_(type) {}
-
-  std::int64_t count() const { return count_; }
-  base::Result<> check_decoded() const { return formatter_.check_decoded(); }
-
-  bool wants_records() const override {
-    return !is_interrupted() && !is_output_closed() &&
-           (!limits_.messages_max || count_ < *limits_.messages_max);
-  }
-
-  bool is_finished() const override {
-    return !wants_records() || (limits_.timeout_ms && std::chrono::steady_clock::now() - last_record_ >=
-                                                          std::chrono::milliseconds(*limits_.timeout_ms));
-  }
-
-  base::Result<> write(const consumer::ConsumedRecord& consumed) override {
-    const auto text = [](std::optional<base::ByteSpan> bytes) -> std::optional<std::string_view> {
-      if (!bytes) return std::nullopt;
-      return base::as_text(*bytes);
-    };
-    const kafka::Record& record = consumed.record;
-    OutputRecord output;
-    output.partition = consumed.partition;
-    output.offset = record.offset.value();
-    output.timestamp = record.timestamp;
-    output.is_log_append_time = consumed.is_log_append_time;
-    output.delivery_count = consumed.delivery_count;
-    output.key = text(record.key);
-    output.value = text(record.value);
-    for (const kafka::RecordHeader& header : record.headers())
-      output.headers.emplace_back(header.key, text(header.value));
-    // Kafka's tools also count a record that they fail to decode.
-    ++count_;
-    if (type_ == consumer::GroupType::kShare)
-      return formatter_.print_if_decodable(consumed.topic, std::move(output));
-    formatter_.print(consumed.topic, std::move(output));
-    return {};
-  }
-
-  base::Result<> flush() override {
-    base::Result<> flushed = flush_output();
-    if (std::exchange(flushed_count_, count_) != count_) last_record_ = std::chrono::steady_clock::now();
-    return flushed;
-  }
-
- private:
-  ConsoleFormatter formatter_;
-  ConsoleLimits limits_;
-  consumer::GroupType type_;
-  std::int64_t count_ = 0;
-  std::int64_t flushed_count_ = 0;
-  std::chrono::steady_clock::time_point last_record_ = std::chrono::steady_clock::now();
-};
 
 void read_group_protocol_settings(const base::Properties& properties, consumer::Settings& settings) {
   using consumer::OffsetReset;
@@ -130,6 +72,8 @@ struct GroupProtocolRun {
   const consumer::Settings& settings;
   const AdminOptions& client;
   ConsoleSink& sink;
+  const std::optional<RecordRange>& range;
+  ConsoleLimits limits;
   base::Result<> result{};
 };
 
@@ -139,7 +83,12 @@ aio::Task<int> consume_on_reactor(GroupProtocolRun& run, aio::Reactor& reactor, 
                                    [&run](const std::string&) { return run.client.security; });
   const base::SystemClock clock;
   const consumer::Environment environment{reactor, transport, random, clock, run.client, report_client_error};
-  if (run.settings.type == consumer::GroupType::kShare) {
+  if (run.range) {
+    const auto timeout = run.limits.timeout_ms.transform(
+        [](std::int64_t ms) { return base::Duration(base::milliseconds(ms)); });
+    RangeConsumer reader(environment, run.settings, *run.range, timeout, run.sink);
+    run.result = co_await reader.run();
+  } else if (run.settings.type == consumer::GroupType::kShare) {
     consumer::ShareConsumer member(environment, run.settings, run.sink);
     run.result = co_await member.run();
   } else {
@@ -152,7 +101,8 @@ aio::Task<int> consume_on_reactor(GroupProtocolRun& run, aio::Reactor& reactor, 
 }  // namespace
 
 base::Result<int> run_group_protocol_consumer(const Options& options, consumer::Settings settings,
-                                              base::Properties properties, std::string_view client_id) {
+                                              base::Properties properties, std::string_view client_id,
+                                              const std::optional<RecordRange>& range) {
   read_group_protocol_settings(properties, settings);
   base::Properties of_client = {{"client.id", property_or(properties, "client.id", client_id)}};
   const std::vector<std::string> supported = base::split_config_list(kGroupProtocolProperties);
@@ -179,7 +129,7 @@ base::Result<int> run_group_protocol_consumer(const Options& options, consumer::
   TRY_ASSIGN(ConsoleFormatter formatter, ConsoleFormatter::of(options));
   catch_interrupts();
   ConsoleSink sink(std::move(formatter), limits, settings.type);
-  GroupProtocolRun run{settings, client, sink};
+  GroupProtocolRun run{settings, client, sink, range, limits};
   run_with_sockets([&run](aio::Reactor& reactor, aio::Transport& sockets, base::Random& random) {
     return consume_on_reactor(run, reactor, sockets, random);
   });

@@ -108,8 +108,8 @@ Result<> LineReader::read_headers(std::string_view text, InputRecord& record) co
   }
 }
 
-Result<InputRecord> LineReader::read(std::string_view line) {
-  ++line_number_;
+Result<InputRecord> LineReader::read(std::string_view line, std::int64_t number) {
+  line_number_ = number;
   InputRecord record;
   std::string_view rest = line;
   if (parses_headers_) {
@@ -124,25 +124,31 @@ Result<InputRecord> LineReader::read(std::string_view line) {
   return record;
 }
 
+void LineSplitter::add(std::string_view bytes) {
+  buffer_ = bytes;
+  at_ = 0;
+  newline_ = buffer_.find('\n');
+  return_ = buffer_.find('\r');
+}
+
 std::optional<LineSplitter::Line> LineSplitter::next(bool is_end) {
   if (skips_newline_ && at_ < buffer_.size()) {
     if (buffer_[at_] == '\n') ++at_;
     skips_newline_ = false;
   }
-  // find_first_of() would call memchr() for each byte.
-  std::size_t end = at_;
-  while (end < buffer_.size() && buffer_[end] != '\n' && buffer_[end] != '\r') ++end;
-  begun_.text.append(buffer_, at_, std::min(end - at_, line_bytes_max_ - begun_.text.size()));
-  begun_.size += end - at_;
-  if (end == buffer_.size()) {
-    buffer_.clear();
-    at_ = 0;
-    if (!is_end || begun_.size == 0) return std::nullopt;
-  } else {
-    skips_newline_ = buffer_[end] == '\r';
-    at_ = end + 1;
-  }
-  return std::exchange(begun_, {});
+  if (newline_ < at_) newline_ = buffer_.find('\n', at_);
+  if (return_ < at_) return_ = buffer_.find('\r', at_);
+  const std::size_t end = std::min({newline_, return_, buffer_.size()});
+  const std::string_view part = std::string_view(buffer_).substr(at_, end - at_);
+  const bool has_end = end < buffer_.size();
+  if (has_end) skips_newline_ = buffer_[end] == '\r';
+  at_ = has_end ? end + 1 : end;
+  if (has_end && begun_size_ == 0) return Line{part.substr(0, line_bytes_max_), part.size()};
+  if (begun_size_ == 0) begun_.clear();
+  begun_ += part.substr(0, line_bytes_max_ - begun_.size());
+  begun_size_ += part.size();
+  if (!has_end && (!is_end || begun_size_ == 0)) return std::nullopt;
+  return Line{begun_, std::exchange(begun_size_, 0)};
 }
 
 }  // namespace penstock::cli

@@ -20,6 +20,8 @@ struct InputRecord {
   std::optional<std::string> key;
   std::optional<std::string> value;
   std::vector<std::pair<std::string, std::optional<std::string>>> headers;
+  std::optional<std::int64_t> timestamp{};
+  std::optional<std::int32_t> partition{};
 };
 
 class LineReader {
@@ -29,12 +31,8 @@ class LineReader {
   static base::Result<LineReader> make(const base::Properties& properties);
 
   // One line without its end. ERRORS: kInvalidArgument naming the line's number.
-  base::Result<InputRecord> read(std::string_view line);
+  base::Result<InputRecord> read(std::string_view line, std::int64_t number);
   bool parses_key() const { return parses_key_; }
-  // Counts a line that is not to be read.
-  void skip() { ++line_number_; }
-  // Of the last line; the first is 1.
-  std::int64_t line_number() const { return line_number_; }
 
  private:
   // What is before `separator`; nullopt when it is missing and errors are ignored.
@@ -55,25 +53,26 @@ class LineReader {
   std::int64_t line_number_ = 0;
 };
 
-// Splits bytes into lines that end with \n, \r or \r\n, as Java's BufferedReader does. Each byte is looked at
-// once, however the lines come.
+// Splits bytes into lines that end with \n, \r or \r\n, as Java's BufferedReader does. It takes linear time.
 class LineSplitter {
  public:
   struct Line {
-    std::string text;      // Its first `line_bytes_max` bytes.
-    std::size_t size = 0;  // Of the whole line.
+    std::string_view text;  // Its first `line_bytes_max` bytes. They are valid until the next call.
+    std::size_t size = 0;   // Of the whole line.
   };
 
   explicit LineSplitter(std::size_t line_bytes_max = SIZE_MAX) : line_bytes_max_(line_bytes_max) {}
 
   // After next() has had all that came before.
-  void add(std::string_view bytes) { buffer_.append(bytes); }
+  void add(std::string_view bytes);
   // The next whole line; with `is_end` also the last one without an end.
   std::optional<Line> next(bool is_end);
 
  private:
   std::size_t line_bytes_max_;
-  Line begun_;
+  std::string begun_;  // This is the start of a line that spans several calls of add().
+  std::size_t begun_size_ = 0;
+  std::size_t newline_ = 0, return_ = 0;  // These are the next positions of each in the buffer.
   std::string buffer_;
   std::size_t at_ = 0;
   bool skips_newline_ = false;

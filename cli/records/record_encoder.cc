@@ -126,7 +126,7 @@ base::Result<RecordEncoder> RecordEncoder::of(const Options& options, const std:
   TRY_ASSIGN(const SchemaChoice key, read_schema_choice(options, schemas, topic, true));
   TRY_ASSIGN(const SchemaChoice value, read_schema_choice(options, schemas, topic, false));
   if (key.is_explicit() && !has_keys)
-    return refuse("a schema for keys requires --key-separator or the reader property parse.key=true");
+    return refuse("a schema for keys requires --key, --key-separator or the reader property parse.key=true");
   RecordEncoder encoder;
   if (has_keys) {
     TRY_ASSIGN(encoder.of_keys_, chosen_encoder(schemas, key, /*is_required=*/false));

@@ -1,40 +1,10 @@
 #include "cli/records/record_printer.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
-#include "base/base64.h"
 #include "base/config_text.h"
 
 namespace penstock::cli {
-
-namespace {
-
-void add_bytes(nlohmann::json& object, const std::string& name, std::optional<std::string_view> bytes) {
-  using Handler = nlohmann::json::error_handler_t;
-  nlohmann::json text = bytes ? nlohmann::json(*bytes) : nlohmann::json();
-  // Only for what is not UTF-8 does it matter what becomes of that.
-  if (text.dump(-1, ' ', false, Handler::ignore) == text.dump(-1, ' ', false, Handler::replace)) {
-    object[name] = std::move(text);
-  } else {
-    object[name + "Base64"] = base::encode_base64(*bytes);
-  }
-}
-
-}  // namespace
-
-nlohmann::json record_json(std::string_view topic, const OutputRecord& record) {
-  nlohmann::json json = {{"topic", topic}, {"partition", record.partition}, {"offset", record.offset}};
-  json["timestamp"] = record.timestamp ? nlohmann::json(*record.timestamp) : nlohmann::json();
-  add_bytes(json, "key", record.key);
-  add_bytes(json, "value", record.value);
-  nlohmann::json& headers = json["headers"] = nlohmann::json::array();
-  for (const auto& [key, value] : record.headers) {
-    add_bytes(headers.emplace_back(), "key", key);
-    add_bytes(headers.back(), "value", value);
-  }
-  return json;
-}
 
 RecordPrinter::RecordPrinter(const base::Properties& properties) {
   const auto read_flag = [&](std::string_view name, bool& flag) {
@@ -59,36 +29,47 @@ RecordPrinter::RecordPrinter(const base::Properties& properties) {
 }
 
 void RecordPrinter::append(const OutputRecord& record, std::string& out) const {
-  // Between columns the separator, behind the last one the end of the line.
-  std::string columns[8];
-  std::size_t count = 0;
+  bool is_first = true;
+  const auto column = [&]() -> std::string& {
+    return std::exchange(is_first, false) ? out : out += separator_;
+  };
   if (prints_timestamp_) {
-    columns[count++] = record.timestamp
-                           ? fmt::format("{}:{}", record.is_log_append_time ? "LogAppendTime" : "CreateTime",
-                                         *record.timestamp)
-                           : "NO_TIMESTAMP";
+    column() += record.timestamp
+                    ? fmt::format("{}:{}", record.is_log_append_time ? "LogAppendTime" : "CreateTime",
+                                  *record.timestamp)
+                    : "NO_TIMESTAMP";
   }
-  if (prints_partition_) columns[count++] = fmt::format("Partition:{}", record.partition);
-  if (prints_offset_) columns[count++] = fmt::format("Offset:{}", record.offset);
-  if (prints_delivery_) {
-    columns[count++] =
+  if (prints_partition_) column() += fmt::format("Partition:{}", record.partition);
+  if (prints_offset_) column() += fmt::format("Offset:{}", record.offset);
+  if (prints_delivery_)
+    column() +=
         record.delivery_count ? fmt::format("Delivery:{}", *record.delivery_count) : "Delivery:NOT_PRESENT";
-  }
-  if (prints_epoch_) columns[count++] = "Epoch:NOT_PRESENT";
+  if (prints_epoch_) column() += "Epoch:NOT_PRESENT";
   if (prints_headers_) {
-    std::string& column = columns[count++];
-    for (const auto& [key, value] : record.headers) {
-      column += fmt::format("{}{}:{}", column.empty() ? "" : headers_separator_, key,
-                            value.value_or(null_literal_));
-    }
-    if (record.headers.empty()) column = "NO_HEADERS";
+    column() += record.headers.empty() ? "NO_HEADERS" : "";
+    for (std::string_view separator; const auto& [key, value] : record.headers)
+      out.append(std::exchange(separator, headers_separator_))
+          .append(key)
+          .append(":")
+          .append(value.value_or(null_literal_));
   }
-  if (prints_key_) columns[count++] = record.key.value_or(null_literal_);
-  if (prints_value_) columns[count++] = record.value.value_or(null_literal_);
-  for (std::size_t i = 0; i < count; ++i) {
-    out += columns[i];
-    out += i + 1 < count ? separator_ : line_end_;
-  }
+  if (prints_key_) column() += record.key.value_or(null_literal_);
+  if (prints_value_) column() += record.value.value_or(null_literal_);
+  if (!is_first) out += line_end_;
+}
+
+const char* RecordPrinter::ambiguity_of(const OutputRecord& record) const {
+  const auto has_line_break = [this](std::optional<std::string_view> bytes) {
+    // A reader of lines also ends one at a carriage return.
+    return bytes && (line_end_ == "\n" ? bytes->contains('\n') || bytes->contains('\r')
+                                       : !line_end_.empty() && bytes->contains(line_end_));
+  };
+  if (prints_value_ && !record.value) return "is a tombstone";
+  if ((prints_value_ && has_line_break(record.value)) || (prints_key_ && has_line_break(record.key)))
+    return "contains a line separator";
+  return prints_key_ && prints_value_ && record.key && record.key->contains(separator_)
+             ? "has the key separator in its key"
+             : nullptr;
 }
 
 }  // namespace penstock::cli

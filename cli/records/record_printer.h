@@ -10,8 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "base/config.h"
 
 namespace penstock::cli {
@@ -27,10 +25,6 @@ struct OutputRecord {
   std::vector<std::pair<std::string_view, std::optional<std::string_view>>> headers;
 };
 
-// topic, partition, offset, timestamp, key, value, headers[] of key, value. One that is not UTF-8 is there as
-// keyBase64 or valueBase64 instead.
-nlohmann::json record_json(std::string_view topic, const OutputRecord& record);
-
 class RecordPrinter {
  public:
   // print.timestamp, .key, .offset, .epoch, .partition, .headers, .value, .delivery; key.separator,
@@ -38,6 +32,9 @@ class RecordPrinter {
   explicit RecordPrinter(const base::Properties& properties);
 
   void append(const OutputRecord& record, std::string& out) const;
+
+  // Returns why a reader of the output cannot tell what the record was, or null if it can.
+  const char* ambiguity_of(const OutputRecord& record) const;
 
   bool prints_headers() const { return prints_headers_; }
   bool prints_key() const { return prints_key_; }

@@ -18,6 +18,11 @@ struct RecordRange {
   std::optional<std::int64_t> last_count;
   std::optional<std::int64_t> since_ms, until_ms;
   bool exits_at_end = false;
+  // read_record_range() leaves the rest to its caller.
+  std::optional<std::int32_t> partition{};
+  std::optional<std::int64_t> start_offset{};
+  bool starts_at_end = false;
+  bool waits_for_topic = false;  // A missing topic or broker is no error.
 };
 
 // These are the offsets to read in one partition. `end` is not included.

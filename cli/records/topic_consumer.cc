@@ -60,14 +60,6 @@ Result<> add_settings(RdKafkaConfig& config, const ConsumeRequest& request) {
   TRY(config.set("check.crcs", "true"));
   TRY(config.set("allow.auto.create.topics", "true"));  // As Java's consumer does.
   TRY_ASSIGN(auto properties, secured_for_rdkafka(request.consumer_properties, request.bootstrap));
-  if (request.range) {
-    TRY(config.set("allow.auto.create.topics", "false"));
-    // If retention overtakes the consumer, it must not jump over the rest of the range, whatever the user has
-    // set.
-    properties["auto.offset.reset"] = "earliest";
-    // A new assignment waits for the fetch that is in flight.
-    properties.try_emplace("fetch.max.wait.ms", "100");
-  }
   if (request.is_pattern && property_or(properties, "exclude.internal.topics", "true") == "true") {
     TRY(config.set("topic.blacklist", "^__consumer_offsets$,^__transaction_state$,^__share_group_state$"));
   }
@@ -84,7 +76,7 @@ Result<TopicConsumer> TopicConsumer::open(const ConsumeRequest& request) {
   TRY_ASSIGN(KafkaHandle handle, config.make(RD_KAFKA_CONSUMER));
   rd_kafka_poll_set_consumer(handle.get());
   TopicConsumer consumer(std::move(positions), std::move(handle), request);
-  if (!request.range) TRY(consumer.start());
+  TRY(consumer.start());
   return consumer;
 }
 
@@ -150,43 +142,14 @@ Result<> TopicConsumer::reset_offset(const rd_kafka_message_t& error) {
   return check_assignment(rd_kafka_incremental_assign(handle_.get(), partitions.get()));
 }
 
-Result<> TopicConsumer::assign(const std::vector<OffsetRange>& ranges) {
-  const KafkaPartitions partitions(rd_kafka_topic_partition_list_new(static_cast<int>(ranges.size())));
-  for (const OffsetRange& range : ranges) {
-    if (range.start >= range.end) continue;
-    rd_kafka_topic_partition_list_add(partitions.get(), request_->topic.c_str(), range.partition)->offset =
-        range.start;
-    ends_[range.partition] = range.end;
-    if (range.end == OffsetRange::kNoEnd) assigned_ = std::max(assigned_, range.partition + 1);
-  }
-  return check_assignment(rd_kafka_incremental_assign(handle_.get(), partitions.get()));
-}
-
-Result<bool> TopicConsumer::apply_end(const rd_kafka_message_t& message) {
-  if (!has_end()) return true;
-  const auto found = ends_.find(message.partition);
-  if (found == ends_.end()) return false;
-  const std::int64_t end = found->second;
-  // The last offsets may be markers or compacted. Then a later record or the end of the log ends the range.
-  const std::int64_t next =
-      message.err == RD_KAFKA_RESP_ERR__PARTITION_EOF ? message.offset : message.offset + 1;
-  if (next < end) return true;
-  ends_.erase(found);
-  const KafkaPartitions partitions(rd_kafka_topic_partition_list_new(1));
-  rd_kafka_topic_partition_list_add(partitions.get(), request_->topic.c_str(), message.partition);
-  TRY(check_assignment(rd_kafka_incremental_unassign(handle_.get(), partitions.get())));
-  return message.offset < end;
-}
-
 Result<KafkaMessage> TopicConsumer::poll(int timeout_ms) {
   const bool is_alone = !request_->group && !request_->partition && !request_->is_pattern;
-  if (is_alone && !has_end() && monotonic_ms() >= look_again_ms_) TRY(look_for_partitions());
+  if (is_alone && monotonic_ms() >= look_again_ms_) TRY(look_for_partitions());
   KafkaMessage message(rd_kafka_consumer_poll(handle_.get(), timeout_ms));
   if (!message) return message;
   if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR || message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
     positions_->advance(*message);
-    TRY_ASSIGN(const bool is_in_range, apply_end(*message));
-    if (!is_in_range || message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) message.reset();
+    if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) message.reset();
     return message;
   }
   if (message->err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET && message->rkt != nullptr) {

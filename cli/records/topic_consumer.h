@@ -5,9 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <memory>
-#include <vector>
 
 #include "base/error.h"
 #include "cli/client/rdkafka_handle.h"
@@ -36,33 +34,21 @@ class TopicConsumer {
   // No more records come of the partitions that it has now.
   void pause();
 
-  // Starts to read these offsets of the topic. REQUIRES: the request has a range, and is_at_end().
-  // ERRORS: kUnavailable.
-  base::Result<> assign(const std::vector<OffsetRange>& ranges);
-  // Returns whether the request has a range, and all the offsets of assign() have been read.
-  bool is_at_end() const { return request_->range && ends_.empty(); }
-  rd_kafka_t* handle() const { return handle_.get(); }
-
  private:
   TopicConsumer(std::unique_ptr<ConsumerPositions> positions, KafkaHandle handle,
                 const ConsumeRequest& request)
       : positions_(std::move(positions)), handle_(std::move(handle)), request_(&request) {}
   base::Result<> start();
-  // Only a consumer that follows the topic without an end counts its partitions in `assigned_`.
-  bool has_end() const { return request_->range && assigned_ == 0; }
   // Without a group: takes over partitions that appeared since the last look.
   base::Result<> look_for_partitions();
   // Handles a partition that has no valid offset, when auto.offset.reset is none or by_duration.
   base::Result<> reset_offset(const rd_kafka_message_t& error);
-  // Unassigns a partition that has reached its end. Returns whether the message is within the range.
-  base::Result<bool> apply_end(const rd_kafka_message_t& message);
 
   std::unique_ptr<ConsumerPositions> positions_;
   KafkaHandle handle_;
   const ConsumeRequest* request_;
   std::int32_t assigned_ = 0;  // Partitions 0 to this, without a group.
   std::int64_t look_again_ms_ = 0;
-  std::map<std::int32_t, std::int64_t> ends_;  // These partitions of a range have not reached their end.
 };
 
 }  // namespace penstock::cli

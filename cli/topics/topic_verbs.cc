@@ -14,8 +14,10 @@
 #include "cli/framework/verbs.h"
 #include "cli/framework/words.h"
 #include "cli/kube/names.h"
+#include "cli/topics/record_deletion.h"
 #include "cli/topics/topic_admin.h"
 #include "cli/view/json.h"
+#include "kafka/client/configs.h"
 
 namespace penstock::cli {
 
@@ -190,10 +192,10 @@ Task<Result<Answer>> grow(Asked asked, TopicRequest request) {
 }
 
 // If one name is wrong, others may be too: then nothing is deleted.
-Task<Result<Answer>> erase_topics(Asked asked) {
-  CO_TRY_ASSIGN(
-      const view::Cluster cluster,
-      co_await read_named_topics(asked, {.topics = asked.options.positional(), .patience = asked.patience}));
+Task<Result<view::Cluster>> read_deletable_topics(Asked asked, bool with_offsets) {
+  const view::ClusterQuery query{
+      .topics = asked.options.positional(), .with_offsets = with_offsets, .patience = asked.patience};
+  CO_TRY_ASSIGN(view::Cluster cluster, co_await read_named_topics(asked, query));
   for (const view::Topic& topic : cluster.topics) {
     if (topic.is_internal)
       co_return fail(
@@ -202,6 +204,44 @@ Task<Result<Answer>> erase_topics(Asked asked) {
               "cannot delete the internal topic {}: consumer group or transaction state would be lost",
               topic.name));
   }
+  co_return cluster;
+}
+
+Task<Result<Answer>> empty_topics(Asked asked) {
+  CO_TRY_ASSIGN(const view::Cluster cluster, co_await read_deletable_topics(asked, true));
+  // The offsets are fixed first, so that a retry deletes no record that arrives later.
+  view::Offsets ends;
+  for (const view::Topic& topic : cluster.topics) {
+    for (const view::Partition& one : topic.partitions) {
+      if (!one.end_offset)
+        co_return fail(Errc::kUnavailable,
+                       fmt::format("nothing was deleted, because the end of partition {}-{} is unknown",
+                                   topic.name, one.index));
+      ends[{topic.name, one.index}] = *one.end_offset;
+    }
+  }
+  const DeletionResults results = co_await delete_records(asked.admin, asked.reactor, std::move(ends),
+                                                          3 * asked.patience, 3 * asked.patience);
+  Answer answer{.json = {{"emptied", json::array()}}};
+  for (const view::Topic& topic : cluster.topics) {
+    const auto failed = std::ranges::find_if(
+        topic.partitions, [&](const view::Partition& one) { return !results.at({topic.name, one.index}); });
+    if (failed == topic.partitions.end()) {
+      answer.text += fmt::format("Emptied topic {}.\n", topic.name);
+      answer.json["emptied"].push_back(topic.name);
+      continue;
+    }
+    const base::Error& error = results.at({topic.name, failed->index}).error();
+    answer.failures.push_back(error.context(fmt::format("partition {}-{}", topic.name, failed->index)));
+    if (error.code() == Errc::kInvalidArgument)
+      answer.hint =
+          "A topic can be emptied only if its cleanup.policy includes delete, and it is not read-only.";
+  }
+  co_return answer;
+}
+
+Task<Result<Answer>> erase_topics(Asked asked) {
+  CO_TRY_ASSIGN(const view::Cluster cluster, co_await read_deletable_topics(asked, false));
   Answer answer{.json = {{"deleted", json::array()}}};
   for (const view::Topic& topic : cluster.topics) {
     const auto done = co_await delete_topics(asked.admin, {{topic.name, topic.id, 0}});
@@ -256,13 +296,21 @@ constexpr OptionSpec kCreateOptions[] = {
 constexpr OptionSpec kGrowOptions[] = {{"partitions", "N", "New total number of partitions.", 'p'},
                                        PENSTOCK_CHANGE_OPTIONS};
 // Without a terminal it does not ask, so scripts need no --yes.
+Result<> confirm_for_topics(const Options& options, std::string_view before, std::string_view after) {
+  if (options.has("yes") || ::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1) return {};
+  const auto& names = options.positional();
+  return confirm_permanent_deletion(fmt::format("{}{} {}{}", before, names.size() == 1 ? "topic" : "topics",
+                                                fmt::join(names, ", "), after));
+}
+
 Result<int> run_delete_topics(const Options& options) {
-  if (!options.has("yes") && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1) {
-    const auto& names = options.positional();
-    TRY(confirm_permanent_deletion(fmt::format(
-        "{} {} with all records", names.size() == 1 ? "topic" : "topics", fmt::join(names, ", "))));
-  }
+  TRY(confirm_for_topics(options, "", " with all records"));
   return run_answer(options, "deleting", erase_topics);
+}
+
+Result<int> run_empty_topics(const Options& options) {
+  TRY(confirm_for_topics(options, "all records of ", ""));
+  return run_answer(options, "deleting records", empty_topics);
 }
 
 constexpr OptionSpec kDeleteTopicsOptions[] = {{"yes", "", "Do not ask for confirmation on a terminal.", 'y'},
@@ -281,6 +329,9 @@ constexpr Verb kTopicVerbs[] = {
     {"create", "NAME...", "Create topics and wait until their partitions are online.",
      "example:\n  penstock topics create orders -p 6 -c retention.ms=86400000", kCreateOptions, run_create},
     {"grow", "TOPIC", "Add partitions to a topic.", "", kGrowOptions, run_grow},
+    {"empty", "TOPIC...", "Permanently delete all records of topics, and keep the topics.",
+     "Offsets continue where they were. Records that arrive while the command runs may stay.",
+     kDeleteTopicsOptions, run_empty_topics},
     {"delete", "TOPIC...", "Permanently delete topics and all their records.",
      "Names are matched exactly. If any of the topics does not exist, nothing is deleted. If a KafkaTopic "
      "manages\n"

@@ -16,6 +16,7 @@
 #include "kafka/messages/describe_quorum_response.h"
 #include "kafka/messages/describe_share_group_offsets_request.h"
 #include "kafka/messages/describe_share_group_offsets_response.h"
+#include "kafka/messages/fetch_response.h"
 #include "kafka/messages/list_groups_request.h"
 #include "kafka/messages/list_groups_response.h"
 #include "kafka/messages/list_offsets_request.h"
@@ -40,6 +41,7 @@ PENSTOCK_ONCE(DescribeGroupsRequest);
 PENSTOCK_ONCE(DescribeLogDirsRequest);
 PENSTOCK_ONCE(DescribeQuorumRequest);
 PENSTOCK_ONCE(DescribeShareGroupOffsetsRequest);
+PENSTOCK_ONCE(ByName<FetchRequest>);
 PENSTOCK_ONCE(ListGroupsRequest);
 PENSTOCK_ONCE(ListOffsetsRequest);
 PENSTOCK_ONCE(ListPartitionReassignmentsRequest);

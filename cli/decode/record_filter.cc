@@ -1,13 +1,15 @@
-#include "cli/console/field_filter.h"
+#include "cli/decode/record_filter.h"
 
 #include <vector>
 
+#include <re2/re2.h>
 #include <nlohmann/json.hpp>
 
 #include "base/json_depth.h"
+#include "base/json_string.h"
 #include "base/text.h"
 
-namespace penstock::console {
+namespace penstock::decode {
 
 // Each handler returns whether parsing continues.
 class FieldFilter::Matcher final : public nlohmann::json::json_sax_t {
@@ -57,7 +59,7 @@ class FieldFilter::Matcher final : public nlohmann::json::json_sax_t {
   // A double would round long IDs and decimals.
   bool number(std::string_view text) {
     if (!filter_.number_ || !is_at_field()) return true;
-    const auto value = decode::ExactNumber::parse(text);
+    const auto value = ExactNumber::parse(text);
     return scalar(value && std::is_eq(value->compare(*filter_.number_)));
   }
 
@@ -74,18 +76,26 @@ class FieldFilter::Matcher final : public nlohmann::json::json_sax_t {
 
 base::Result<FieldFilter> FieldFilter::parse(std::string_view text) {
   const std::size_t equals = text.find('=');
-  const std::string_view path = base::trim(text.substr(0, equals));
+  std::string_view path = base::trim(text.substr(0, equals));
+  // JSONPath and jq start a path like this.
+  if (path.starts_with("$.") || path.starts_with('.')) path.remove_prefix(path.find('.') + 1);
   // Another operator, such as != or ==, would silently match nothing.
   if (equals == std::string_view::npos || path.empty() || std::string_view("!<>").contains(path.back()) ||
       text.substr(equals).starts_with("=="))
     return base::fail(base::Errc::kInvalidArgument,
                       "Invalid field filter. Use PATH=VALUE, as in address.city=Paris.");
+  static const RE2 kIndex(R"(\[[^\]]*\])");
+  if (std::string plain(path); RE2::GlobalReplace(&plain, kIndex, "") > 0)
+    return base::fail(
+        base::Errc::kInvalidArgument,
+        "Invalid field filter. A path has no brackets, and matches any element of an array. Use " + plain +
+            "=VALUE.");
   FieldFilter filter;
   filter.path_ = std::string(path) + '.';
   filter.literal_ = base::trim(text.substr(equals + 1));
   const auto value = nlohmann::json::parse(filter.literal_, nullptr, false);
   filter.unquoted_ = value.is_string() ? value.get<std::string>() : filter.literal_;
-  if (value.is_number()) filter.number_ = decode::ExactNumber::parse(filter.literal_);
+  if (value.is_number()) filter.number_ = ExactNumber::parse(filter.literal_);
   return filter;
 }
 
@@ -95,4 +105,35 @@ bool FieldFilter::matches(std::string_view json) const {
   return matcher.has_matched();
 }
 
-}  // namespace penstock::console
+TextFilter::TextFilter(std::string_view text) {
+  RE2::Options options(RE2::Quiet);
+  options.set_literal(true);
+  options.set_case_sensitive(false);
+  pattern_ = std::make_shared<const RE2>(re2::StringPiece(text.data(), text.size()), options);
+}
+
+bool TextFilter::matches(std::optional<std::string_view> bytes) const {
+  if (!bytes) return false;
+  if (RE2::PartialMatch({bytes->data(), bytes->size()}, *pattern_)) return true;
+  // Python writes "M\u00fcller" by default, and PHP escapes slashes. Only such strings are decoded.
+  if (!bytes->contains('\\')) return false;
+  static const RE2 kJsonString(R"(("(?:[^"\\]|\\.)*"))", RE2::Latin1);
+  re2::StringPiece rest(bytes->data(), bytes->size());
+  std::string unescaped;
+  const char* copied = rest.data();
+  for (re2::StringPiece quoted; RE2::FindAndConsume(&rest, kJsonString, &quoted);) {
+    if (quoted.find('\\') == re2::StringPiece::npos) continue;
+    const auto text = nlohmann::json::parse(quoted.begin(), quoted.end(), nullptr, false);
+    if (!text.is_string()) continue;
+    unescaped.append(copied, quoted.begin() + 1).append(text.get_ref<const std::string&>());
+    copied = quoted.end() - 1;
+  }
+  return RE2::PartialMatch(unescaped.append(copied, bytes->data() + bytes->size()), *pattern_);
+}
+
+bool is_wanted_key(std::string_view wanted, std::optional<std::string_view> bytes,
+                   std::optional<std::string_view> json) {
+  return bytes == wanted || (json && (json == wanted || json == base::json_string(wanted)));
+}
+
+}  // namespace penstock::decode

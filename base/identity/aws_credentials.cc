@@ -31,7 +31,7 @@ base::Result<Credentials> temporary_credentials(AccessKey key, const std::string
   const auto expires_ms = base::parse_date_time_ms(expiration);
   if (!expires_ms || !is_well_formed(key) || key.session_token.text.empty())
     return base::fail(base::Errc::kCorrupt, "the response does not contain valid credentials");
-  return Credentials{.key = std::move(key), .expires_ms = expires_ms};
+  return Credentials{.key = std::move(key), .expires_ms = *expires_ms};
 }
 
 base::Result<Credentials> parse_assumed_role(std::string_view body) {

@@ -116,7 +116,7 @@ Task<Result<Holders>> find_holders(AdminClient& admin, std::int64_t longer_than_
     why_hidden = co_await why_transactions_may_be_hidden(admin);
   }
 
-  Holders holders{{}, open->unanswered, 0};
+  Holders holders{{}, open->unanswered, 0, std::move(open->unreadable)};
   for (const OpenTransaction& one : open->found) {
     Holder holder{one.where,
                   one.producer.current_txn_start_offset,
@@ -152,6 +152,12 @@ std::string holders_text(Holders holders, std::int64_t now_ms, const std::string
         "  {} --describe --unavailable-partitions{}\n"
         "\n",
         holders.unanswered, topics_tool(), connection);
+  }
+  if (!holders.unreadable.empty()) {
+    text += fmt::format("The state of these topics is unknown, because this user may not read them: {}\n\n",
+                        diagnosis::some_of({holders.unreadable.begin(), holders.unreadable.end()}));
+    if (holders.found.empty())
+      return text + "No long-running transaction is blocking read_committed consumers in the other topics.\n";
   }
   if (holders.found.empty() && holders.younger > 0)
     return text + fmt::format(

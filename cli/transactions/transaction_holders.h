@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,8 +30,9 @@ struct Holder {
 
 struct Holders {
   std::vector<Holder> found;
-  std::size_t unanswered = 0;  // Partitions that nobody could be asked about.
-  std::size_t younger = 0;     // Partitions where one is open, but not for so long.
+  std::size_t unanswered = 0;          // Partitions that nobody could be asked about.
+  std::size_t younger = 0;             // Partitions where one is open, but not for so long.
+  std::set<std::string> unreadable{};  // See OpenTransactions.
 };
 
 // Those that are open for longer than so; whatever hangs is among them at any age. If the caller knows that

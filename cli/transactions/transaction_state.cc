@@ -110,6 +110,10 @@ Task<> keep_open(AdminClient& admin, kafka::DescribeProducersResponse response, 
                  OpenTransactions& open) {
   for (auto& topic : response.topics) {
     for (auto& one : topic.partitions) {
+      if (one.error_code == kafka::to_wire(ErrorCode::kTopicAuthorizationFailed)) {
+        open.unreadable.insert(topic.name);
+        continue;
+      }
       const TopicPartition where{topic.name, one.partition_index};
       if (one.error_code != 0 && may_wait) {
         auto again = co_await describe_producers(admin, where, std::nullopt);

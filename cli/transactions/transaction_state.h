@@ -67,6 +67,7 @@ struct Scope {
 struct OpenTransactions {
   std::vector<OpenTransaction> found;  // By partition, then by offset.
   std::size_t unanswered = 0;          // Partitions that nobody could be asked about.
+  std::set<std::string> unreadable{};  // The user lacks the Read permission that checking these topics needs.
 };
 aio::Task<base::Result<OpenTransactions>> open_transactions(kafka::AdminClient& admin, Scope scope);
 

@@ -30,6 +30,9 @@ base::Gauge lifecycle_rule_unverified(
 base::Gauge last_backup_time(
     "penstock_backup_last_success_timestamp_seconds",
     "The time of this cluster's newest backup in the object store, or 0 if it has none.");
+base::Gauge last_check_time(
+    "penstock_object_storage_last_check_timestamp_seconds",
+    "The time at which this broker last listed the backups in the object store, or 0 if it has not yet.");
 
 constexpr std::string_view kLifecycleRule =
     R"({"Status":"Enabled","Filter":{},"NoncurrentVersionExpiration":{"NoncurrentDays":7},)"
@@ -62,6 +65,7 @@ aio::Task<> StoreMonitor::check(aio::CancelToken cancel) {
   outcome_ = checked;
   store_failing.set(checked ? 0 : 1);
   Bucket bucket(reactor_, store_, {.cancel = cancel});
+  const std::int64_t began_ms = reactor_.wall_ms();
   const auto backups = co_await list_backups(bucket);
   if (!backups) co_return;
   std::int64_t newest_ms = 0;
@@ -69,6 +73,7 @@ aio::Task<> StoreMonitor::check(aio::CancelToken cancel) {
     if (backup.cluster_id == cluster_id_) newest_ms = std::max(newest_ms, backup.time_ms);
   }
   last_backup_time.set(newest_ms / 1000);
+  last_check_time.set(began_ms / 1000);
 }
 
 aio::Task<> StoreMonitor::check_versioning(bool is_versioned, aio::CancelToken cancel) {

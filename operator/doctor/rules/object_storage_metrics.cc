@@ -1,6 +1,6 @@
 #include "operator/doctor/rules/object_storage_metrics.h"
 
-#include <algorithm>
+#include <tuple>
 
 namespace penstock::diagnosis {
 namespace {
@@ -30,6 +30,8 @@ void ObjectStorageMetrics::read(const base::MetricSample& sample) {
     has_transfers = has_transfers || count > 0;
   } else if (sample.name == "penstock_backup_last_success_timestamp_seconds") {
     if (count > 0) last_backup_ms = count * 1000;
+  } else if (sample.name == "penstock_object_storage_last_check_timestamp_seconds") {
+    if (count > 0) checked_ms = count * 1000;
   } else if (sample.name == "penstock_remote_upload_lag_bytes") {
     upload_lag_bytes = count;
   } else if (sample.name == "penstock_remote_metadata_partitions_loading") {
@@ -49,7 +51,11 @@ void ObjectStorageMetrics::add(const ObjectStorageMetrics& other) {
   is_lifecycle_rule_missing = is_lifecycle_rule_missing || other.is_lifecycle_rule_missing;
   is_lifecycle_rule_unverified = is_lifecycle_rule_unverified || other.is_lifecycle_rule_unverified;
   has_transfers = has_transfers || other.has_transfers;
-  last_backup_ms = std::max(last_backup_ms, other.last_backup_ms);
+  // The latest listing counts, because an earlier one may include a backup that has been deleted since.
+  if (std::tie(other.checked_ms, other.last_backup_ms) > std::tie(checked_ms, last_backup_ms)) {
+    checked_ms = other.checked_ms;
+    last_backup_ms = other.last_backup_ms;
+  }
   upload_lag_bytes += other.upload_lag_bytes;
   loading_metadata_partitions += other.loading_metadata_partitions;
   failed_tiering_tasks += other.failed_tiering_tasks;

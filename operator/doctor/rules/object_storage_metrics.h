@@ -19,7 +19,8 @@ struct ObjectStorageMetrics {
   bool is_lifecycle_rule_missing = false;
   bool is_lifecycle_rule_unverified = false;
   std::optional<std::int64_t> last_backup_ms{};
-  bool has_transfers = false;  // Tiered storage has uploaded or downloaded something.
+  std::optional<std::int64_t> checked_ms{};  // The broker listed the backups at this time.
+  bool has_transfers = false;                // Tiered storage has uploaded or downloaded something.
   std::int64_t upload_lag_bytes = 0;
   std::int64_t loading_metadata_partitions = 0;
   std::int64_t failed_tiering_tasks = 0;

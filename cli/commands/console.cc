@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdlib>
+#include <filesystem>
 
 #include <fmt/format.h>
 
@@ -13,6 +14,7 @@
 #include "cli/client/detour.h"
 #include "cli/console/server.h"
 #include "cli/framework/command.h"
+#include "operator/doctor/rules/words.h"
 #include "operator/resources/desired/console_status.h"
 
 namespace penstock::cli {
@@ -59,6 +61,24 @@ constexpr OptionSpec kConsoleOptions[] = {
     kSchemaFramingOption,
 };
 
+// Returns the options with which a user's own command connects as the console does. The console's file is
+// of use only if it is complete, and on the user's machine. Otherwise, the user must supply
+// client.properties.
+std::string login_options_of(const Options& options, const console::Settings& settings, bool is_private) {
+  const kafka::ClientSecurity& security = settings.client.security;
+  if (!security.tls && !security.login) return "";
+  if (is_private && !settings.has_logins && !options.has("command-property")) {
+    const auto file = options.value("command-config");
+    // Without a file, the login is that of a tunnel, which the command opens too.
+    if (!file) return "";
+    std::error_code error;
+    const std::filesystem::path path = std::filesystem::absolute(*file, error);
+    if (std::filesystem::is_regular_file(path, error))
+      return " --command-config " + diagnosis::shell_word(path.string());
+  }
+  return " --command-config client.properties";
+}
+
 // ERRORS: kInvalidArgument, also when others could act under a name that is not theirs.
 Result<> read_console_client(const Options& options, console::Settings& settings) {
   TRY_ASSIGN(auto properties, properties_of(options, {"command-config"}, {"command-property"}));
@@ -98,6 +118,7 @@ Result<> read_console_client(const Options& options, console::Settings& settings
     fmt::print(stderr,
                "penstock console: warning: users' credentials reach the console unencrypted; enable HTTPS "
                "with --tls-cert and --tls-key\n");
+  settings.login_options = login_options_of(options, settings, is_private);
   properties.erase("bootstrap.servers");
   const auto id = properties.extract("client.id");
   client.client_id = id ? base::trim_config_value(id.mapped()) : "penstock-console";

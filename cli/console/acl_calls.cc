@@ -1,6 +1,7 @@
 // The cluster's ACLs. The brokers return them only to a user who may describe the cluster.
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "cli/console/calls.h"
 #include "kafka/client/access_admin.h"
 
@@ -27,6 +28,13 @@ base::Result<kafka::AclBinding> acl_filter_of(const Json& values) {
   return filter;
 }
 
+// The type may be left out. A colon does not show that it is there, because names can have one too.
+bool applies_to(std::string_view principal, std::string_view wanted) {
+  principal = base::trim(principal);
+  wanted = base::trim(wanted);
+  return principal == "User:*" || principal == wanted || principal == "User:" + std::string(wanted);
+}
+
 }  // namespace
 
 Answer acls_call(const Call& call) {
@@ -47,7 +55,7 @@ Answer acls_call(const Call& call) {
   std::size_t count = 0;
   std::size_t text_bytes = 0;
   for (const kafka::AclBinding& acl : *acls) {
-    if (principal && acl.principal != principal && acl.principal != "User:*") continue;
+    if (principal && !applies_to(*acl.principal, *principal)) continue;
     text_bytes += acl.principal->size() + acl.name->size() + acl.host->size();
     if (++count > kAclRowsMax || text_bytes > kAclTextBytesMax) continue;
     rows.push_back({{"principal", *acl.principal},

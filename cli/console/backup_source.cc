@@ -45,6 +45,26 @@ aio::Task<> add_resources(kube::KubeClient& client, const kube::Json& cluster, B
   if (!listed) summary.add_problem(fmt::format("Failed to list {}s: {}", kind.kind, listed.error().what()));
 }
 
+// Adds the result of the last of `jobs` that has verified the backup.
+kube::Json row_with_verification(const kube::Json& backup, const kube::Json& jobs) {
+  kube::Json row = resources::row_of_stored_backup(backup);
+  std::string failure;
+  for (const kube::Json& job : jobs) {
+    // An earlier job has verified another backup of the same name.
+    if (kube::text_at(job, "/action") != "Verify" ||
+        kube::text_at(job, "/backup") != kube::text_at(backup, "/name") ||
+        kube::number_at(job, "/startTimeMs", 0) < kube::number_at(backup, "/timeMs", 0))
+      continue;
+    // Any other failure says nothing about the backup.
+    const bool is_corrupt = kube::text_at(job, "/reason") == "BackupCorrupt";
+    if (!is_corrupt && kube::text_at(job, "/state") != "Completed") continue;
+    row["verification"] = is_corrupt ? "Failed" : "Passed";
+    failure = kube::text_at(job, "/message");
+  }
+  if (!failure.empty()) row["notes"].push_back(failure);
+  return row;
+}
+
 }  // namespace
 
 BackupSource::BackupSource(cli::backups::Runtime runtime, const BalancingOrigin& status)
@@ -115,15 +135,16 @@ aio::Task<base::Result<view::Json>> BackupSource::read_broker(std::string cluste
   const bool has_storage = kube::flag_at(storage, "/configured");
   BackupSummary summary;
   if (has_storage) {
+    const auto jobs = co_await broker_->get("/v1/backup-jobs");
+    if (!jobs) summary.add_problem("Failed to list the restores and verifications: " + jobs.error().what());
+    const kube::Json response = jobs.value_or(kube::Json());
     if (const auto backups = co_await broker_->list("")) {
       for (const kube::Json& backup : *backups)
-        summary.add(BackupSummary::List::kBackups, resources::row_of_stored_backup(backup));
+        summary.add(BackupSummary::List::kBackups,
+                    row_with_verification(backup, kube::list_at(response, "/jobs")));
     } else {
       summary.add_problem("Failed to list the backups: " + backups.error().what());
     }
-    const auto jobs = co_await broker_->get("/v1/backup-jobs");
-    if (!jobs) summary.add_problem("Failed to list the restores: " + jobs.error().what());
-    const kube::Json response = jobs.value_or(kube::Json());
     for (const kube::Json& job : kube::list_at(response, "/jobs")) {
       if (kube::text_at(job, "/action").starts_with("Restore") && !kube::flag_at(job, "/dryRun"))
         summary.add(BackupSummary::List::kRestores, resources::row_of_restore_job(job));

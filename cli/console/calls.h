@@ -38,6 +38,7 @@ struct Call {
   BalancingSource& balancing;
   BackupSource& backups;
   RecordSchemas& schemas;
+  const std::string& login_options;  // See Settings.
 };
 
 // Of what a browser has sent, so of any type. None when it is missing or no string.

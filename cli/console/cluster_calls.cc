@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "cli/client/detour.h"
 #include "cli/console/calls.h"
 #include "cli/console/reassignments.h"
+#include "cli/framework/command.h"
 #include "cli/transactions/transaction_holders.h"
 #include "operator/doctor/rules/forms.h"
 #include "operator/doctor/rules/words.h"
@@ -141,13 +143,24 @@ Json gaps_json(const diagnosis::AccountMetrics& accounts) {
 // Returns null if the brokers report no use of an object store.
 Json object_storage_json(const diagnosis::ObjectStorageMetrics& metrics, std::int64_t now_ms) {
   const bool is_used = metrics.is_failing || metrics.has_transfers || metrics.last_backup_ms ||
-                       metrics.upload_lag_bytes > 0 || metrics.errors() > 0;
+                       metrics.checked_ms || metrics.upload_lag_bytes > 0 || metrics.errors() > 0;
   if (!is_used) return nullptr;
-  const auto& backup_ms = metrics.last_backup_ms;
+  const auto age = [now_ms](std::optional<std::int64_t> time_ms) {
+    return time_ms ? Json(std::max<std::int64_t>(now_ms - *time_ms, 0)) : Json();
+  };
   return {{"failing", metrics.is_failing},
           {"uploadLagBytes", metrics.upload_lag_bytes},
           {"errors", metrics.errors_by_fault},
-          {"backupAgeMs", backup_ms ? Json(std::max<std::int64_t>(now_ms - *backup_ms, 0)) : Json()}};
+          {"checkAgeMs", age(metrics.checked_ms)},
+          {"backupAgeMs", age(metrics.last_backup_ms)}};
+}
+
+// Returns a command that reaches the console's cluster from the user's shell.
+std::string transactions_command(const Call& call, const std::string& words) {
+  const std::string where = cli::detour_bootstrap()
+                                ? cli::detour_words()
+                                : " --bootstrap-server " + diagnosis::shell_word(call.session.address());
+  return fmt::format("{} transactions {}{}{}", cli::program_name(), words, where, call.login_options);
 }
 
 }  // namespace
@@ -222,8 +235,9 @@ Answer pulse_call(const Call& call) {
 
 Answer findings_call(const Call& call) {
   co_return diagnosis::report_json(
-      call.may_describe ? co_await call.session.examine(call.reactor, call.balancing.is_managed())
-                        : diagnosis::Report());
+      call.may_describe
+          ? co_await call.session.examine(call.reactor, call.balancing.is_managed(), call.login_options)
+          : diagnosis::Report());
 }
 
 Answer configs_call(const Call& call) {
@@ -263,7 +277,7 @@ Answer transactions_call(const Call& call) {
   CO_TRY_ASSIGN(const auto listed, co_await cli::list_transactions(call.admin, {}));
   CO_TRY_ASSIGN(const auto open, co_await cli::find_holders(call.admin, kHoldingMs, call.reactor.wall_ms(),
                                                             call.may_describe));
-  Json json = {{"unanswered", open.unanswered}};
+  Json json = {{"unanswered", open.unanswered}, {"unreadable", open.unreadable}};
   Json& ids = json["ids"] = Json::array();
   for (const cli::ListedTransaction& one : listed) {
     ids.push_back({{"id", one.transactional_id},
@@ -282,13 +296,17 @@ Answer transactions_call(const Call& call) {
     if (holder.transaction) {
       one["transactionalId"] = holder.transaction->transactional_id;
       one["timeoutMs"] = holder.transaction->timeout_ms;
+      if (holder.transaction->state == "Ongoing")
+        one["remedy"] =
+            transactions_command(call, "forceTerminateTransaction --transactional-id " +
+                                           diagnosis::shell_word(holder.transaction->transactional_id));
     } else if (holder.why_unknown) {
       one["whyUnknown"] = *holder.why_unknown;
     } else {
       one["remedy"] =
-          fmt::format("penstock transactions abort --topic {} --partition {} --start-offset {} {}",
-                      diagnosis::shell_word(holder.where.topic), holder.where.partition, holder.start_offset,
-                      "--bootstrap-server " + diagnosis::shell_word(call.session.address()));
+          transactions_command(call, fmt::format("abort --topic {} --partition {} --start-offset {}",
+                                                 diagnosis::shell_word(holder.where.topic),
+                                                 holder.where.partition, holder.start_offset));
     }
     holders.push_back(std::move(one));
   }

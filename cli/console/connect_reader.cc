@@ -24,10 +24,10 @@ constexpr std::size_t kForeignRecordsMin = 100;
 constexpr std::int32_t kStatusFetchBytes = 256 << 10;
 constexpr std::size_t kStatusStepRecordsMax = 2000;
 
-// Names that contain "connect" come first.
+// Returns the names that contain "status". Those of Kafka Connect and MirrorMaker 2 come first.
 std::vector<std::string> status_topic_names(const view::Cluster& cluster) {
-  static const RE2 kLikely("(?i)connect.*status|status.*connect");
-  static const RE2 kPossible("(?i)status(es)?([._-](storage|topic))*$");
+  static const RE2 kLikely("(?i)connect.*status|status.*connect|^mm2-status");
+  static const RE2 kPossible("(?i)status");
   std::vector<std::string> names;
   std::vector<std::string> others;
   for (const view::Topic& topic : cluster.topics) {

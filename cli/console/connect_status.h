@@ -26,7 +26,7 @@ struct ConnectStatus {
 };
 
 struct ConnectorStatuses {
-  // Tasks can be in other partitions than their connector. Without this status, the connector is deleted.
+  // Tasks can be in other partitions than their connector. This status is missing if it was deleted or lost.
   std::optional<ConnectStatus> connector{};
   std::map<std::int32_t, ConnectStatus> tasks{};
 };

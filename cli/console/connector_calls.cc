@@ -1,4 +1,6 @@
 // Kafka Connect's connectors and tasks, as their workers last reported them to the status topics.
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
 #include "cli/console/calls.h"
@@ -19,10 +21,12 @@ Json connect_status_json(const ConnectStatus& status) {
 Json connector_rows(const StatusTopic& topic) {
   Json rows = Json::array();
   for (const auto& [name, statuses] : topic.table.connectors()) {
-    if (!statuses.connector) continue;
+    // A deleted connector can leave the statuses of its tasks behind, of which only a failure matters.
+    const auto has_failed = [](const auto& task) { return task.second.state == "FAILED"; };
+    if (!statuses.connector && std::ranges::none_of(statuses.tasks, has_failed)) continue;
     Json row = Json::object();
     if (topic.problem.empty()) {
-      row = connect_status_json(*statuses.connector);
+      if (statuses.connector) row = connect_status_json(*statuses.connector);
       Json& tasks = row["tasks"] = Json::array();
       for (const auto& [id, task] : statuses.tasks) tasks.emplace_back(connect_status_json(task))["id"] = id;
     }
@@ -37,8 +41,7 @@ const ConnectStatus* find_connect_status(const ConnectStatusTable& table, const 
   const auto entry = table.connectors().find(connector);
   if (entry == table.connectors().end()) return nullptr;
   const ConnectorStatuses& statuses = entry->second;
-  if (!statuses.connector) return nullptr;
-  if (!task) return &*statuses.connector;
+  if (!task) return statuses.connector ? &*statuses.connector : nullptr;
   const auto found = statuses.tasks.find(*task);
   return found == statuses.tasks.end() ? nullptr : &found->second;
 }

@@ -64,6 +64,8 @@ void History::add_sample(const Look& look) {
     if (before == last_.readings.end() || seconds <= 0 ||
         !is_same_start(before->second.started_s, now.started_s))
       continue;
+    if (now.object_storage.errors() > before->second.object_storage.errors())
+      store_fails_until_ms_ = look.at_ms + kStoreFailingMs;
     sample.traffic.emplace();
     add_rates(before->second.traffic, now.traffic, seconds, traffic_);
     for (const auto& [bound, count] : now.produces) produces[bound] += count - before->second.produces[bound];
@@ -100,6 +102,7 @@ diagnosis::AccountMetrics History::accounts() const {
 diagnosis::ObjectStorageMetrics History::object_storage() const {
   diagnosis::ObjectStorageMetrics total;
   for (const auto& [id, reading] : last_.readings) total.add(reading.object_storage);
+  total.is_failing |= last_.at_ms < store_fails_until_ms_;
   return total;
 }
 

@@ -41,6 +41,7 @@ class History {
  public:
   static constexpr std::int64_t kSpanMs = 15 * 60'000;
   static constexpr std::size_t kEventsMax = 500;
+  static constexpr std::int64_t kStoreFailingMs = 30'000;
 
   void add(Look look);
 
@@ -51,7 +52,8 @@ class History {
   std::optional<Traffic> traffic_of(std::string_view topic) const;
   // How many brokers gave a reading at the last look.
   std::size_t read_brokers() const { return last_.readings.size(); }
-  // Returns the total over the brokers that gave a reading at the last look.
+  // Returns the total over the brokers that gave a reading at the last look. The store also counts as
+  // failing for kStoreFailingMs after a failed request, because a broker's own check may be minutes old.
   diagnosis::ObjectStorageMetrics object_storage() const;
   diagnosis::MirrorsMetrics mirrors() const;
   diagnosis::AccountMetrics accounts() const;
@@ -71,6 +73,7 @@ class History {
   std::map<std::int32_t, bool> is_up_;  // This and the next outlast looks that say nothing of them.
   std::map<std::int32_t, Seen> seen_;
   std::optional<std::int32_t> controller_;
+  std::int64_t store_fails_until_ms_ = 0;
   double under_replicated_ = 0, offline_ = 0;
   std::deque<Sample> samples_;
   std::deque<Event> events_;

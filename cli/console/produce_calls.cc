@@ -26,6 +26,8 @@ using base::Result;
 namespace {
 
 constexpr std::int32_t kProduceTimeoutMs = 4000;
+constexpr const char* kOutcomeUnknown =
+    "The record may or may not have been written, so producing it again can create a duplicate";
 
 // This is the key or the value of the record to produce.
 struct RecordPart {
@@ -188,15 +190,13 @@ Answer produce_call(const Call& call) {
   log_user_action(fmt::format("User {} is producing a record to partition {} of topic {}",
                               view::text_of(call.session.user), index, view::text_of(name)));
   const auto told = co_await call.admin.ask_broker(leader, std::move(request));
-  if (!told) co_return fail(told.error().context("The record may or may not have been written"));
+  if (!told) co_return fail(told.error().context(kOutcomeUnknown));
   if (told->responses.empty() || told->responses[0].partition_responses.empty())
     co_return fail(Errc::kCorrupt, "The broker returned an empty Produce response.");
   const auto& result = told->responses[0].partition_responses[0];
   if (result.error_code == 0) co_return Json{{"partition", index}, {"offset", result.base_offset}};
   const base::Error refused = kafka::response_error(result.error_code, result.error_message);
-  co_return fail(refused.code() == Errc::kUnavailable
-                     ? refused.context("The record may or may not have been written")
-                     : refused);
+  co_return fail(refused.code() == Errc::kUnavailable ? refused.context(kOutcomeUnknown) : refused);
 }
 
 }  // namespace penstock::console

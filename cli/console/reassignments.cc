@@ -10,6 +10,7 @@ namespace penstock::console {
 namespace {
 
 constexpr std::size_t kListedCopiesMax = 1000;
+constexpr std::size_t kListedTopicsMax = 5;
 
 // Returns an empty string if nothing prevents the copy.
 std::string why_copy_is_blocked(const view::Cluster& cluster, const std::string& name,
@@ -29,10 +30,12 @@ view::Json reassignments_json(const view::Cluster& cluster) {
   bool has_sizes = true;
   std::string blocked;
   view::Json copies = view::Json::object();
+  std::vector<std::string_view> topics;
   for (const view::Topic& topic : cluster.topics) {
     for (const view::Partition& partition : topic.partitions) {
       if (!partition.is_moving()) continue;
       ++count;
+      if (topics.empty() || topics.back() != topic.name) topics.push_back(topic.name);
       const std::string name = fmt::format("{}-{}", topic.name, partition.index);
       const std::int64_t size = partition.bytes().value_or(0);
       for (const std::int32_t id : partition.adding) {
@@ -48,7 +51,11 @@ view::Json reassignments_json(const view::Cluster& cluster) {
       }
     }
   }
+  const std::size_t topic_count = topics.size();
+  topics.resize(std::min(topic_count, kListedTopicsMax));
   return {{"count", count},
+          {"topics", topics},
+          {"topicCount", topic_count},
           {"bytes", has_sizes ? view::Json(bytes) : view::Json()},
           {"remainingBytes", has_sizes ? view::Json(remaining_bytes) : view::Json()},
           {"blocked", blocked.empty() ? view::Json() : view::Json(blocked)},

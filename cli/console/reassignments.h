@@ -7,7 +7,8 @@
 
 namespace penstock::console {
 
-// Returns count, bytes, remainingBytes, blocked, and copies{"TOPIC-PARTITION:BROKER": remaining bytes}.
+// Returns count, the first topics[], topicCount, bytes, remainingBytes, blocked, and
+// copies{"TOPIC-PARTITION:BROKER": remaining bytes}.
 // The sizes are null if one is unknown. `blocked` says why a copy cannot advance, and is null otherwise.
 view::Json reassignments_json(const view::Cluster& cluster);
 

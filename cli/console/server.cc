@@ -219,8 +219,8 @@ class Server {
       // The other calls stay available, because they show why no broker responds.
       if (!is_authenticated && (known.writes || name == "records"))
         co_return refusal(503, "Failed to verify your credentials, because no bootstrap server responded.");
-      const Call call{reactor_, random_,      *session,   session->admin, watcher_,
-                      values,   may_describe, balancing_, backups_,       schemas_};
+      const Call call{reactor_,   random_,  *session, session->admin,         watcher_, values, may_describe,
+                      balancing_, backups_, schemas_, settings_.login_options};
       auto work = reply_with(known.answer(call));
       if (known.at_once > 0) work = shared_.in_turn(name, known.at_once, std::move(work));
       if (known.is_of_all) work = shared_.answer({session.get(), name}, request.body, std::move(work));

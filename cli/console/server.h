@@ -23,6 +23,8 @@ struct Settings {
   bool has_logins = false;
   bool takes_passwords = false, takes_tokens = false;  // With logins, one at least.
   bool may_write = false;
+  // The commands that the page shows end with this, such as " --command-config FILE".
+  std::string login_options{};
   MetricsAddresses metrics;
   BalancingOrigin balancing{};
   std::optional<cli::backups::BrokerSettings> admin_port{};  // The backups are listed through it.

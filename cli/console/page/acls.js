@@ -1,5 +1,6 @@
 // @ts-check
 // Lists the cluster's ACLs, and those that apply to one principal or resource.
+import {parameter, setParameters} from './address.js';
 import {h, patch} from './dom.js';
 import {number} from './format.js';
 import {Listing, heading, pill} from './parts.js';
@@ -43,13 +44,14 @@ function noticeOf({authorized, hasAuthorizer, count = 0, acls = []}) {
 
 /** @param {import('./api.js').Life} life */
 export default function aclsView(life) {
-  const principal = h('input', {placeholder: 'User:alice', autocapitalize: 'none'});
-  const type = h('select', RESOURCE_TYPES.map((name) => h('option', {value: name}, titled(name))));
-  const name = h('input', {placeholder: 'any', autocapitalize: 'none'});
+  const principal = h('input', {placeholder: 'User:alice', autocapitalize: 'none', value: parameter('principal')});
+  const type = h('select', RESOURCE_TYPES.map((name) => h('option', {value: name, selected: name === parameter('resourceType')}, titled(name))));
+  const name = h('input', {placeholder: 'any', autocapitalize: 'none', value: parameter('resourceName')});
   const notice = h('.stack');
   const listing = new Listing({what: 'ACLs', columns: COLUMNS, none: 'No ACLs were found.', tools: null,
     text: (/** @type {Acl} */ acl) => `${Object.values(acl).join(' ')} ${titled(acl.operation)} ${titled(acl.resourceType)}`});
-  let query = {};
+  const typed = () => ({principal: principal.value.trim() || undefined, resourceType: type.value, resourceName: name.value.trim() || undefined});
+  let query = typed();
 
   async function refresh() {
     const sent = query;
@@ -64,8 +66,8 @@ export default function aclsView(life) {
   /** @param {Event} event */
   function onsubmit(event) {
     event.preventDefault();
-    const user = principal.value && (principal.value.includes(':') ? principal.value : `User:${principal.value}`);
-    query = {principal: user || undefined, resourceType: type.value, resourceName: name.value || undefined};
+    query = typed();
+    setParameters(query);
     refresh().then(() => life.tell(refresh, null), (error) => life.tell(refresh, error));
   }
 

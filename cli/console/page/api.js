@@ -1,11 +1,20 @@
 // The console's calls (cli/console/calls.h), and asking them again for as long as a view is looked at.
 import {h, patch} from './dom.js';
+import {time} from './format.js';
 
 // Not a cookie: those go to every port of a host, and with requests that other sites make.
 const TOKEN = 'penstock-session';
 const PAUSE_MS = 2000;
 
-export const hasToken = () => localStorage.getItem(TOKEN) !== null;
+// All tabs share the stored token. Each tab keeps the one whose user it shows, so that it never acts as another user.
+let ownToken = null;
+
+export const hasToken = () => ownToken !== null;
+export const isTokenReplaced = () => localStorage.getItem(TOKEN) !== ownToken;
+
+export function adoptToken() {
+  ownToken = localStorage.getItem(TOKEN);
+}
 
 export function keepToken(token) {
   if (token) localStorage.setItem(TOKEN, token);
@@ -14,8 +23,7 @@ export function keepToken(token) {
 
 function send(call, values, signal) {
   const headers = {'Content-Type': 'application/json'};
-  const token = localStorage.getItem(TOKEN);
-  if (token) headers.Authorization = `Bearer ${token}`;
+  if (ownToken) headers.Authorization = `Bearer ${ownToken}`;
   return fetch(`api/${call}`, {method: 'POST', headers, body: JSON.stringify(values), signal}).catch(() => null);
 }
 
@@ -36,6 +44,9 @@ export async function ask(call, values = {}, signal = undefined) {
   throw Object.assign(new Error(isJson ? JSON.parse(text).error : text), {status: reply.status});
 }
 
+// Returns whether the console's response was lost, so that the call may have taken effect. A proxy reports that as 502 or 504.
+export const isResponseLost = ({status}) => [undefined, 502, 504].includes(status);
+
 // The life of one view: all that it has asked for ends when it is left.
 export class Life {
   #ending = new AbortController();
@@ -46,23 +57,36 @@ export class Life {
 
   end() {
     this.#ending.abort();
-    patch(document.getElementById('trouble'));
+    this.#troubles.clear();
+    this.#showTroubles();
   }
 
   // Shows a failure above the view until the same `source` tells of none.
   tell(source, error) {
     if (this.signal.aborted) return;
-    if (error) this.#troubles.set(source, error.message);
+    if (error) this.#troubles.set(source, error);
     else this.#troubles.delete(source);
-    patch(document.getElementById('trouble'), [...new Set(this.#troubles.values())].map((text) => h('p.notice.bad', text)));
+    this.#showTroubles();
+  }
+
+  // What a failed refresh leaves in the view must not pass for the current state.
+  #showTroubles() {
+    const errors = [...this.#troubles.values()];
+    const shownMs = Math.min(...errors.map((error) => error.shownMs ?? Infinity));
+    document.getElementById('view').classList.toggle('outdated', shownMs < Infinity);
+    patch(document.getElementById('trouble'), [...new Set(errors.map((error) => error.message))].map((text) => h('p.notice.bad', text)),
+      shownMs < Infinity && h('p.notice.warn', `The current state is unknown. This view was last updated at ${time(shownMs)}.`));
   }
 
   // Runs `work` now and then again and again, but not in a hidden tab, and less often when it takes long:
   // a page must not be what keeps a large cluster busy.
   async every(work, pauseMs = PAUSE_MS) {
+    let shownMs;
     while (!this.signal.aborted) {
       const began = performance.now();
-      await work().then(() => this.tell(work, null), (error) => this.tell(work, error));
+      const failure = await work().then(() => null, (error) => error);
+      if (!failure) shownMs = Date.now();
+      this.tell(work, failure && {message: failure.message, shownMs});
       const pause = Math.max(pauseMs, Math.min(15000, 5 * (performance.now() - began)));
       await new Promise((resume) => setTimeout(resume, pause));
       while (document.hidden && !this.signal.aborted) {

@@ -1,5 +1,6 @@
 // Which view the address names, and who looks at it.
-import {Life, ask, askAhead, forgetAhead, hasToken, keepToken} from './api.js';
+import {pathParts} from './address.js';
+import {Life, adoptToken, ask, askAhead, forgetAhead, hasToken, isTokenReplaced, keepToken} from './api.js';
 import {h, patch} from './dom.js';
 import {zoneName} from './zone.js';
 
@@ -9,6 +10,7 @@ const nav = document.querySelector('nav');
 const view = document.getElementById('view');
 let session;
 let life;
+let starts = 0;
 
 function showLogin(byToken = !session.takesPasswords) {
   const user = h('input', {autocomplete: 'username', autocapitalize: 'none', required: true});
@@ -50,11 +52,11 @@ async function show() {
   patch(document.getElementById('zone'), 'Times are in', zoneName().split(' ').map((part) => [' ', h('span', part)]));
   if (session.needsLogin) return showLogin();
   try {
-    const [first, ...path] = location.hash.slice(2).split('/').map(decodeURIComponent);
+    const [first, ...path] = pathParts();
     const name = VIEWS.has(first) ? first : 'overview';
     for (const link of nav.children) link.ariaCurrent = (link.hash.slice(2) || 'overview') === name ? 'page' : null;
     const module = await import(`./${name}.js`);
-    if (own !== life) return;
+    if (own.signal.aborted) return;
     view.replaceChildren(h('.stack', module.default(own, session, ...path)));
     document.title = `${view.querySelector('h1').textContent} · ${session.name} · Penstock`;
   } catch (error) {
@@ -63,10 +65,17 @@ async function show() {
 }
 
 async function start() {
+  const own = ++starts;
+  life?.end();
+  view.replaceChildren();
+  adoptToken();
   if (!location.hash.slice(2)) askAhead('cluster');
   try {
-    session = await ask('session');
+    const response = await ask('session');
+    if (own !== starts) return;
+    session = response;
   } catch (error) {
+    if (own !== starts) return;
     forgetAhead();
     view.replaceChildren(h('p.notice.bad', error.message));
     return setTimeout(start, 3000);
@@ -84,10 +93,8 @@ addEventListener('hashchange', async () => {
   scrollTo(0, 0);
   if (!session.needsLogin) main.focus({preventScroll: true});
 });
-addEventListener('loggedout', () => {
-  life?.end();
-  start();
-});
+addEventListener('loggedout', start);
+addEventListener('storage', () => isTokenReplaced() && start());
 addEventListener('keydown', (event) => {
   const search = view.querySelector('input[type=search]');
   if (event.key !== '/' || !search || event.target.matches('input, textarea, select')) return;

@@ -2,7 +2,7 @@
 // Lists the cluster's backups and restores. operator/resources/backup/backup_rows.h describes the rows.
 import {h, patch} from './dom.js';
 import {bytes, count, duration, number, time} from './format.js';
-import {Listing, facts, heading, pill, topicLink} from './parts.js';
+import {Listing, facts, heading, pill, topicLinks} from './parts.js';
 
 /**
  * @typedef {{name: string, state: string, reason?: string, timeMs?: number, notes?: string[], hasHiddenNotes?: boolean}} Row
@@ -16,27 +16,29 @@ import {Listing, facts, heading, pill, topicLink} from './parts.js';
 
 const REFRESH_MS = 5000;
 const TOPICS_SHOWN = 5;
-const TONES = new Map([['Completed', 'good'], ['Passed', 'good'], ['Running', 'busy'], ['Failed', 'bad'], ['Unreadable', 'bad']]);
+const TONES = new Map([['Completed', 'good'], ['Passed', 'good'], ['Running', 'busy'], ['Failed', 'bad'], ['Unreadable', 'bad'],
+  ['Verification failed', 'bad']]);
 const RESOURCES_ONLY = 'Backups without a KafkaBackup are not listed. To list the bucket, run "penstock backup list".';
 const SOURCES = new Map([
   ['Operator', `The operator reports these resources, which can take a few minutes. ${RESOURCES_ONLY}`],
   ['Resources', RESOURCES_ONLY],
-  ['Broker', 'The lists are refreshed every 30 seconds or less often. The restores are the recent jobs of one broker, since it started.']]);
+  ['Broker', 'The lists are refreshed every 30 seconds or less often. Restores and verifications are the recent jobs of one broker.']]);
 
 /** @param {string} state */
 const statePill = (state) => pill(TONES.get(state) ?? 'idle', state);
 
+/** @param {Backup} row */
+const stateOf = (row) => row.verification === 'Failed' ? 'Verification failed' : row.state;
+
 /** @param {Row} row */
-const stateCell = (row) => [statePill(row.state), row.reason !== row.state && row.reason && h('small', row.reason)];
+const stateCell = (row) => [statePill(stateOf(row)), row.reason !== row.state && row.reason && h('small', row.reason)];
 
 /** @param {Row} row */
 const notesOf = (row) => [row.notes?.map((note) => h('small', note)),
   row.hasHiddenNotes && h('small', 'Details require the Alter permission on the cluster.')];
 
 /** @param {Restore} restore */
-const scopeOf = ({wholeCluster, topics = []}) => wholeCluster ? 'Whole cluster' : [
-  topics.slice(0, TOPICS_SHOWN).map((name, index) => [index > 0 && ', ', topicLink(name)]),
-  topics.length > TOPICS_SHOWN && ` and ${topics.length - TOPICS_SHOWN} more`];
+const scopeOf = ({wholeCluster, topics = []}) => wholeCluster ? 'Whole cluster' : topicLinks(topics.slice(0, TOPICS_SHOWN), topics.length);
 
 /**
  * @template T
@@ -46,7 +48,7 @@ const scopeOf = ({wholeCluster, topics = []}) => wholeCluster ? 'Whole cluster' 
 /** @type {Column<Backup>[]} */
 const BACKUP_COLUMNS = [
   {title: 'Backup', cell: (row) => [h('span.name', row.name), row.pinned && [' ', pill('idle', 'Pinned')], notesOf(row)], sort: (row) => row.name},
-  {title: 'State', cell: stateCell, sort: (row) => row.state},
+  {title: 'State', cell: stateCell, sort: stateOf},
   {title: 'Time', cell: (row) => time(row.timeMs), sort: (row) => row.timeMs ?? 0},
   {title: 'Verification', kind: 'wide', cell: (row) => row.verification ? statePill(row.verification) : '–'},
   {title: 'Topics', kind: 'num wide', cell: (row) => number(row.topics)},
@@ -80,7 +82,7 @@ function noticesOf(summary) {
 
 /** @param {Summary} summary */
 function factsOf({backups = [], schedule, timeZone, nextMs, location, source = ''}) {
-  const last = backups.find((backup) => backup.state === 'Completed');
+  const last = backups.find((backup) => stateOf(backup) === 'Completed');
   const scheduled = [['Schedule', schedule ? [schedule, ' ', h('small', timeZone || 'UTC')] : 'None'], ['Next backup', time(nextMs)]];
   return [facts(['Last completed backup', time(last?.timeMs)], ['Its size', bytes(last?.sizeBytes)], ...source === 'Broker' ? [] : scheduled),
     h('p.quiet', location && ['Backups are stored in ', h('code', location), '. '], SOURCES.get(source))];
@@ -90,7 +92,7 @@ function factsOf({backups = [], schedule, timeZone, nextMs, location, source = '
 export default function backupsView(life) {
   const [notices, top] = [h('.stack', h('p.quiet', 'Loading …')), h('.stack')];
   const backups = new Listing({what: 'backups', columns: BACKUP_COLUMNS, none: 'No backups are listed.', tools: null,
-    text: (/** @type {Backup} */ row) => `${row.name} ${row.state}`});
+    text: (/** @type {Backup} */ row) => `${row.name} ${stateOf(row)}`});
   const restores = new Listing({what: 'restores', columns: RESTORE_COLUMNS, none: 'No restores are listed.', tools: null,
     text: (/** @type {Restore} */ row) => `${row.name} ${row.state} ${row.backup} ${row.topics?.join(' ') ?? ''}`});
   const content = h('.stack', {hidden: true}, top, backups.element, h('h2', 'Restores'), restores.element);
@@ -103,8 +105,9 @@ export default function backupsView(life) {
     patch(notices, noticesOf(summary));
     content.hidden = !summary.hasStorage && !summary.backups?.length && !summary.restores?.length;
     patch(top, factsOf(summary));
-    backups.set(summary.backups ?? []);
-    restores.set(summary.restores ?? []);
+    const unknown = summary.problems?.length ? 'Unknown, because the list could not be read completely.' : null;
+    backups.set(summary.backups ?? [], unknown);
+    restores.set(summary.restores ?? [], unknown);
   }, REFRESH_MS);
   return [heading('Backups'), notices, content];
 }

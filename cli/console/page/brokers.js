@@ -5,12 +5,14 @@ import {h, href, patch} from './dom.js';
 import {bytes, count, number} from './format.js';
 import {brokerState, card, facts, gaps, heading, isDown, meter, pill, state, table, topicLink} from './parts.js';
 
-const ROLES = {leader: 'leader', follower: 'in sync', behind: 'out of sync', arriving: 'being added', leaving: 'being removed'};
+const ROLES = {leader: 'leader', follower: 'in sync', behind: 'out of sync', arriving: 'being added', leaving: 'being removed',
+  unknown: 'unknown'};
 const TROUBLES_MAX = 50;
 
 function roleOf(partition, id) {
   if (partition.adding.includes(id)) return 'arriving';
   if (!partition.inSync.includes(id) || partition.leader == null) return 'behind';
+  if (partition.health === 'unknown') return 'unknown';
   if (partition.leader === id) return 'leader';
   return partition.removing.includes(id) ? 'leaving' : 'follower';
 }

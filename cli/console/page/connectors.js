@@ -5,7 +5,8 @@ import {bytes, count, time} from './format.js';
 import {Listing, heading, pill, topicLink} from './parts.js';
 
 /**
- * A connector has only a name if its topic was not read to its end. Only a task has an id.
+ * A connector has only a name if its topic was not read to its end. It has no state if only its tasks have reported.
+ * Only a task has an id.
  * @typedef {{id?: number, state?: string, worker?: string, timeMs?: number, error?: string, rootCause?: string}} Status
  * @typedef {Status & {name: string, tasks?: Status[]}} Connector
  * @typedef {{topic: string, confirmed: boolean, problem?: string, connectors: Connector[]}} Cluster
@@ -112,7 +113,8 @@ export default function connectorsView(life) {
     patch(notices, clusters.map(noticeOf), uncheckedTopics > 0 &&
       h('p.notice.warn', `Too many topics are named like status topics. The console did not check ${count(uncheckedTopics, 'topic')}.`));
     listing.element.hidden = false;
-    listing.set(clusters.flatMap(rowsOf).sort((a, b) => rankOf(a) - rankOf(b)));
+    listing.set(clusters.flatMap(rowsOf).sort((a, b) => rankOf(a) - rankOf(b)),
+      (uncheckedTopics > 0 || clusters.some(({problem}) => problem)) && 'None were found, but not every status topic could be read.');
   }, REFRESH_MS);
   return [heading('Connectors'),
     h('p.quiet', 'This is the state that the workers last reported to their status topic. If all workers are down, a connector can still show as running.'),

@@ -1,7 +1,7 @@
 // Groups of all types: how far each is behind, and which member holds what.
 import {h, href, patch} from './dom.js';
 import {compact, count, duration, number} from './format.js';
-import {Listing, facts, gaps, groupLink, heading, meter, state, topicLink} from './parts.js';
+import {Listing, facts, gaps, groupLink, heading, meter, state, topicLink, topicLinks} from './parts.js';
 import {Plot} from './plot.js';
 import {resetView} from './reset.js';
 
@@ -22,19 +22,36 @@ export function groupListing(life, topic) {
       {title: 'Group', cell: (group) => groupLink(group.id), sort: (group) => group.id},
       {title: 'Type', kind: 'wide', cell: (group) => group.type, sort: (group) => group.type},
       {title: 'State', cell: (group) => state(group.state), sort: (group) => group.state},
-      {title: 'Topics', kind: 'wide', cell: ({topics}) => [topics.slice(0, TOPICS_SHOWN).map((name, index) => [index > 0 && ', ', topicLink(name)]),
-        topics.length > TOPICS_SHOWN && ` and ${topics.length - TOPICS_SHOWN} more`]},
+      {title: 'Topics', kind: 'wide', cell: ({topics}) => topicLinks(topics.slice(0, TOPICS_SHOWN), topics.length)},
       {title: 'Members', kind: 'num wide', cell: (group) => number(group.memberCount), sort: (group) => group.memberCount},
       {title: topic ? 'Lag, all topics' : 'Lag', kind: 'num', cell: (group) => number(group.lag), sort: (group) => group.lag ?? -1}, BEHIND]});
   life.every(async () => {
     const answer = await life.ask('groups');
-    listing.set(answer.groups);
+    listing.set(answer.groups, answer.gaps.some((gap) => gap.what === 'groups') && 'None were found, but some groups could not be read.');
     patch(unknown, gaps(answer.gaps));
   });
   return [listing.element, unknown];
 }
 
-const who = (member) => [h('span.name', member.instanceId || member.clientId || member.id), h('small', member.host.replace(/^\//, ''))];
+// Only the member ID tells apart the consumers of one application on one host.
+const who = (member) => [h('span.name', member.instanceId || member.clientId), h('small', member.host.replace(/^\//, '')), h('small', member.id)];
+
+// Returns each member with its lag. Like the group's, it covers the partitions that have a committed offset.
+function withLags({members, partitions}) {
+  const lags = new Map();
+  for (const {member, committed, lag} of partitions) {
+    if (committed != null) lags.set(member, (lags.get(member) ?? 0) + (lag ?? NaN));
+  }
+  return members.map((member) => ({...member, lag: Number.isFinite(lags.get(member.id)) ? lags.get(member.id) : null}));
+}
+
+// Returns null if the group's members and offsets were read.
+function whyUnknown({memberCount, coordinator, gaps: unread}) {
+  if (memberCount != null) return null;
+  const gap = unread.find(({what, broker}) => what === 'groups' && broker === coordinator);
+  if (gap?.code === 'permission_denied') return 'Unknown: you are not authorized to describe this group.';
+  return `Unknown: ${gap?.why ?? 'the coordinator did not describe this group.'}`;
+}
 
 // The lag is the measure, because a share group has also completed records after its start offset.
 const deletedUnread = (row) => row.lag == null || row.startOffset == null ? 0 : row.lag - (row.endOffset - row.startOffset);
@@ -44,7 +61,9 @@ const taskLines = (tasks) => ['active', 'standby', 'warmup'].filter((role) => ta
   h('', `${role}: `, h('code', tasks[role].map((task) => `${task.subtopology}_${task.partition}`).join(', '))));
 
 function memberColumns(group) {
-  const columns = [{title: 'Client', cell: who}, {title: 'Member ID', kind: 'wide', cell: (member) => h('code', member.id)}];
+  const columns = [{title: 'Member', cell: who}];
+  // The members of a share group have no offsets of their own.
+  if (group.type !== 'Share') columns.push({title: 'Lag', kind: 'num', cell: (member) => number(member.lag), sort: (member) => member.lag ?? -1});
   if (group.epoch != null) columns.push({title: 'Epoch', kind: 'num wide', cell: (member) => number(member.epoch)});
   if (group.type === 'Streams') {
     return [...columns, {title: 'Tasks', cell: (member) => taskLines(member.tasks)},
@@ -66,7 +85,8 @@ function one(life, session, id) {
   let members = new Map();
   let worst = 0;
   const offset = {title: 'Committed offset', kind: 'num wide', cell: (row) => number(row.committed)};
-  const partitions = new Listing({what: 'partitions', none: 'This group has no committed offsets and no assigned partitions.', columns: [
+  const partitions = new Listing({what: 'partitions',
+    none: 'This group has no committed offsets and no assigned partitions in the topics that you may describe.', columns: [
     {title: 'Partition', cell: (row) => [topicLink(row.topic), ` ${row.partition}`], sort: (row) => row.topic},
     {title: 'Assigned to', cell: (row) => members.has(row.member) ? who(members.get(row.member))
       : row.memberCount > 1 ? count(row.memberCount, 'member') : h('span.quiet', 'unassigned')},
@@ -90,8 +110,8 @@ function one(life, session, id) {
     offset.title = group.type === 'Share' ? 'Start offset' : 'Committed offset';
     memberList.columns = memberColumns(group);
     plot.add(group.lag);
-    partitions.set(group.partitions);
-    memberList.set(group.members);
+    partitions.set(group.partitions, whyUnknown(group));
+    memberList.set(withLags(group), whyUnknown(group));
   });
   return [heading(id || '(no name)', 'Groups', now, session.mayWrite && h('a.action', {href: href('groups', id, 'reset')}, 'Reset offsets')), content];
 }

@@ -35,16 +35,17 @@ function findingList({findings, leftOut}) {
   more > 0 && h('p.quiet', `${number(more)} more. For the full report, run `, h('code', 'penstock doctor')));
 }
 
-function behind({groups}) {
+function behind({groups, gaps: unread}) {
   const worst = groups.sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1)).slice(0, SHOWN_MAX);
-  return !worst.length ? empty('No groups yet.') : table([
+  if (!worst.length) return unread.length ? gaps(unread) : empty('No groups that you may describe.');
+  return table([
     {title: 'Group', cell: (group) => groupLink(group.id)},
     {title: 'State', cell: (group) => state(group.state)},
     {title: 'Lag', kind: 'num', cell: (group) => number(group.lag)}], worst);
 }
 
 function busiest(topics) {
-  return !topics.length ? empty('No topics yet.') : table([
+  return !topics.length ? empty('No topics that you may describe.') : table([
     {title: 'Topic', cell: (topic) => topicLink(topic.name)},
     {title: 'Records', kind: 'num', cell: (topic) => rate(topic.recordsIn)},
     {title: 'In', kind: 'num', cell: (topic) => byteRate(topic.bytesIn)}], topics);

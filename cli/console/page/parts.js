@@ -1,4 +1,5 @@
 // What several views are made of.
+import {parameter, setParameters} from './address.js';
 import {h, href, patch} from './dom.js';
 import {number, time} from './format.js';
 
@@ -44,6 +45,10 @@ export function gaps(list) {
     denied.size > 0 && h('p.quiet', `You are not authorized to view: ${[...denied].join(', ')}.`)];
 }
 
+// Links the first topics of a list that has `total` entries.
+export const topicLinks = (names, total = names.length) => [names.map((name, index) => [index > 0 && ', ', topicLink(name)]),
+  total > names.length && ` and ${number(total - names.length)} more`];
+
 export const events = (list) => h('ol.events', list.map((event) =>
   h(`li.${event.tone}`, h('time', time(event.atMs)), h('span', event.text))));
 
@@ -55,24 +60,28 @@ export function table(columns, rows, title = (column) => column.title, sorted = 
     h('tbody', rows.map((row) => h('tr', columns.map((column) => h(tag('td', column), column.cell(row)))))));
 }
 
-// A table of any length: filtered, sorted, and only one page of it in the document.
+// A table of any length: filtered, sorted, and only one page of it in the document. The address holds the filter and the order.
 export class Listing {
   #rows = null;
+  #unknown = null;
   #page = 0;
-  #order = null;
+  #order;  // This is the title of a column, with a leading minus for a descending order.
   #body = h('.card.flush', empty('Loading …'));
   shown = [];
 
   // `text(row)` is what the filter looks in; `onpage` is told when other rows have come into sight.
   constructor({columns, what, text, none, tools, keep = () => true, onpage = () => {}}) {
     Object.assign(this, {columns, what, text, none, keep, onpage});
+    this.#order = parameter(`${what}.sort`);
     this.filter = text && h('input', {type: 'search', placeholder: `Filter ${what}`, 'aria-label': `Filter ${what}`,
-      'aria-keyshortcuts': '/', oninput: () => this.turnTo(0)});
+      'aria-keyshortcuts': '/', value: parameter(`${what}.filter`), oninput: () => this.#rearrange()});
     this.element = h('.stack', text && h('.tools', this.filter, tools), this.#body);
   }
 
-  set(rows) {
+  // If rows may be missing, `unknown` says why. It replaces the statement that there are none.
+  set(rows, unknown = null) {
     this.#rows = rows;
+    this.#unknown = unknown;
     this.draw();
   }
 
@@ -82,17 +91,28 @@ export class Listing {
     this.onpage();
   }
 
-  #sortBy(column) {
-    const first = column.kind?.includes('num') ? -1 : 1;
-    this.#order = {column, sign: this.#order?.column === column ? -this.#order.sign : first};
+  #rearrange() {
+    setParameters({[`${this.what}.filter`]: this.filter?.value, [`${this.what}.sort`]: this.#order});
     this.turnTo(0);
+  }
+
+  // Returns 1 or -1 for the column that the rows are sorted by, and otherwise 0.
+  #signOf({title, sort}) {
+    return sort ? (this.#order === title) - (this.#order === `-${title}`) : 0;
+  }
+
+  #sortBy(column) {
+    const isDescending = this.#signOf(column) ? this.#signOf(column) > 0 : column.kind?.includes('num');
+    this.#order = (isDescending ? '-' : '') + column.title;
+    this.#rearrange();
   }
 
   #matching() {
     const words = this.filter?.value.toLowerCase().split(' ').filter(Boolean) ?? [];
     const rows = this.#rows.filter((row) => this.keep(row) && words.every((word) => this.text(row).toLowerCase().includes(word)));
-    if (!this.#order) return rows;
-    const {column: {sort}, sign} = this.#order;
+    const column = this.columns.find((one) => this.#signOf(one));
+    if (!column) return rows;
+    const [sort, sign] = [column.sort, this.#signOf(column)];
     return rows.sort((a, b) => sign * ((sort(a) > sort(b)) - (sort(a) < sort(b))));
   }
 
@@ -103,9 +123,9 @@ export class Listing {
     const page = this.#page = Math.min(this.#page, last);
     const first = page * ROWS_OF_PAGE;
     this.shown = rows.slice(first, first + ROWS_OF_PAGE);
-    if (!rows.length) return patch(this.#body, empty(this.filter?.value ? `No ${this.what} match.` : this.none));
+    if (!rows.length) return patch(this.#body, empty(this.#unknown || (this.filter?.value ? `No ${this.what} match.` : this.none)));
     const title = (column) => column.sort ? h('button', {onclick: () => this.#sortBy(column)}, column.title) : column.title;
-    const sorted = (column) => this.#order?.column === column && (this.#order.sign > 0 ? 'ascending' : 'descending');
+    const sorted = (column) => this.#signOf(column) !== 0 && (this.#signOf(column) > 0 ? 'ascending' : 'descending');
     patch(this.#body, table(this.columns, this.shown, title, sorted), last > 0 && h('.pager',
       h('span.quiet', `${number(first + 1)}–${number(first + this.shown.length)} of ${number(rows.length)}`),
       h('button', {disabled: page === 0, onclick: () => this.turnTo(page - 1)}, 'Previous'),

@@ -1,4 +1,5 @@
 // The record browser: from either end, an offset or a time; by key, field or text; and what arrives, as it arrives.
+import {parameter, setParameters} from './address.js';
 import {h, patch} from './dom.js';
 import {bytes, count, number, time} from './format.js';
 import {empty, pill} from './parts.js';
@@ -14,6 +15,21 @@ const LOOKED_MAX = 500000;
 const BYTES_MAX = 256 << 20;
 // And one second of the live tail.
 const TAIL_BYTES_MAX = 8e6;
+// A search reads every new record, so it needs more.
+const FOLLOW_BYTES_MAX = 64e6;
+const FOLLOW_ROWS_MAX = 200;
+const FILTERS = ['partition', 'key', 'field', 'text'];
+
+// Returns the value of a datetime-local input.
+const localTime = (date) => Number.isNaN(+date) ? '' : new Date(date - date.getTimezoneOffset() * 60e3).toISOString().slice(0, 19);
+
+// Returns why a search may have missed records, or an empty text.
+function doubtOf({unknown, scan, ahead}) {
+  const undecoded = scan.undecoded + ahead.undecoded;
+  return [undecoded > 0 && `${count(undecoded, 'record')} could not be decoded, and may match`,
+    unknown > 0 && `${count(unknown, 'partition')} could not be read`,
+    !ahead.isDone && `Live is behind${ahead.left ? ` by ${count(ahead.left, 'record')}` : ''}`].filter(Boolean).join(' · ');
+}
 
 function details(record, onschema) {
   const copy = (field) => field?.text && !field.cut && navigator.clipboard && h('button', {onclick: () => navigator.clipboard.writeText(field.text)}, 'Copy');
@@ -29,6 +45,8 @@ function row(record, onschema, onopen) {
   if (record.flaw) return h('p.notice.warn', `Cannot display partition ${record.partition}, offset ${record.offset}: ${record.flaw}`);
   const body = h('.opened');
   const ontoggle = async ({target}) => {
+    const place = `${record.partition}:${record.offset}`;
+    if (target.open || parameter('record') === place) setParameters({record: target.open && place});
     if (!target.open || body.hasChildNodes()) return;
     patch(body, details(record, onschema));
     const complete = await onopen(record);
@@ -42,8 +60,10 @@ function row(record, onschema, onopen) {
 
 class Browser {
   topic = null;
-  // The search that is shown: {scan, read, ends, partition, isStopped, isBusy}. Work for an earlier one finds itself replaced.
+  // The search that is shown: {scan, ahead, read, ends, partition, isStopped, isBusy}. Work for an earlier one finds itself replaced.
+  // With a filter, `ahead` scans the records that have arrived since the search began.
   search = null;
+  linked = h('.linked');
   list = h('.records');
   status = h('span.quiet');
   told = h('span', {role: 'status'});
@@ -64,26 +84,70 @@ class Browser {
     Object.assign(this, {life, name});
     const onsubmit = (event) => {
       event.preventDefault();
-      this.begin();
+      this.submit();
     };
     this.form = h('form.tools.query', {onsubmit}, h('label', 'From', this.from), h('label', {hidden: true}, 'Offset', this.offset),
       h('label', {hidden: true}, 'Time', this.time), h('label', 'Partition', this.partition), h('label', 'Key', this.key),
       h('label.grow', 'Field', this.field), h('label.grow', 'Text', this.text), h('button', 'Search'));
+    for (const filter of FILTERS) this[filter].value = parameter(filter);
+    this.from.value = parameter('from');
+    this.from.value ||= 'Newest';
+    this.offset.value = parameter('offset') || 0;
+    this.time.value = localTime(new Date(parameter('time')));
+    this.showStart();
   }
 
-  chooseStart() {
+  showStart() {
     this.offset.parentNode.hidden = this.from.value !== 'Offset';
     this.time.parentNode.hidden = this.from.value !== 'Time';
     this.time.required = this.from.value === 'Time';
-    if (this.form.checkValidity()) this.begin();
+  }
+
+  chooseStart() {
+    this.showStart();
+    if (this.form.checkValidity()) this.submit();
+  }
+
+  submit() {
+    const from = this.from.value;
+    setParameters({...Object.fromEntries(FILTERS.map((filter) => [filter, this[filter].value])), from: from !== 'Newest' && from,
+      offset: from === 'Offset' && this.offset.value, time: from === 'Time' && new Date(this.time.value).toISOString()});
+    this.beginAgain();
+  }
+
+  beginAgain() {
+    setParameters({record: null});
+    this.linked.replaceChildren();
+    this.begin();
+  }
+
+  // The record that the address names is shown above the list, because the list may have moved on.
+  async showLinked() {
+    const [, partition, offset] = (parameter('record').match(/^(\d+):(\d+)$/) ?? []).map(Number);
+    if (offset === undefined) return;
+    const {search} = this;
+    const shown = await this.readRecord(partition, offset).then((record) => record ? Object.assign(this.row(record), {open: true})
+      : h('p.notice.warn', `Partition ${partition} has no record at offset ${offset}.`), (error) => h('p.notice.bad', error.message));
+    if (search === this.search) this.linked.replaceChildren(shown);
+  }
+
+  async readRecord(partition, offset) {
+    return (await this.life.ask('records', {topic: this.name, partition, from: offset, to: offset + 1, limit: 1, whole: true})).records[0];
   }
 
   onTopic(topic) {
-    const isFirst = !this.topic;
+    const before = this.topic;
     this.topic = topic;
     this.partition.max = topic.partitionCount - 1;
-    if (isFirst) this.begin();
-    else if (this.live.checked && this.search?.scan?.newestFirst && !this.search.isBusy) this.run(this.search, (search) => this.tail(search));
+    if (!before) {
+      this.begin();
+      this.showLinked();
+    } else if (topic.id !== before.id) {
+      this.beginAgain();
+      patch(this.told, 'The topic was recreated.');
+    } else if (this.live.checked && this.search.scan?.newestFirst) {
+      this.runLive(this.search);
+    }
   }
 
   chosen({partition}) {
@@ -93,11 +157,12 @@ class Browser {
   begin() {
     if (!this.topic) return;
     const filter = {topic: this.name, key: this.key.value || null, field: this.field.value || null, text: this.text.value || null};
-    this.search = {partition: this.partition.value, isFiltered: Boolean(filter.key || filter.field || filter.text),
-      read: (range) => this.life.ask('records', {...filter, ...range})};
+    const read = (range) => this.life.ask('records', {...filter, ...range});
+    this.search = {partition: this.partition.value, isFiltered: Boolean(filter.key || filter.field || filter.text), read,
+      ahead: new Scan([], false, read)};
     this.live.disabled = this.from.value !== 'Newest';
     this.list.replaceChildren();
-    patch(this.told);
+    for (const element of [this.told, this.status, this.foot]) patch(element);
     this.run(this.search, async (search) => {
       const starts = this.from.value === 'Time' && (await this.life.ask('offsets', {topic: this.name, timestamp: +new Date(this.time.value)})).offsets;
       const startOf = (one) => starts ? starts[one.partition] ?? one.endOffset
@@ -114,13 +179,28 @@ class Browser {
   async run(search, work) {
     if (search.isBusy) return;
     Object.assign(search, {isBusy: true, isStopped: false});
-    const failure = await work(search).then(() => null, (error) => error);
+    search.failure = await work(search).then(() => null, (error) => error);
     search.isBusy = false;
+    if (search === this.search) this.stop.hidden = true;
+    this.conclude(search);
+  }
+
+  // Live has its own failure, so that its success does not hide the failure of the search.
+  async runLive(search) {
+    // tail() may replace the scan, so it excludes other work. follow() can run beside it.
+    const lock = search.isFiltered ? 'isFollowing' : 'isBusy';
+    if (search[lock]) return;
+    search[lock] = true;
+    search.liveFailure = await (search.isFiltered ? this.follow(search) : this.tail(search)).then(() => null, (error) => error);
+    search[lock] = false;
+    this.conclude(search);
+  }
+
+  conclude(search) {
     if (search !== this.search) return;
-    search.hasFailed = Boolean(failure);
+    const failure = search.failure ?? search.liveFailure;
     if ([400, 403].includes(failure?.status)) this.live.checked = false;
     this.life.tell(this, failure);
-    this.stop.hidden = true;
     this.report(search);
   }
 
@@ -140,18 +220,31 @@ class Browser {
     }
   }
 
+  // Scans every new record, oldest first. If they arrive too fast, it falls behind instead of skipping any.
+  async follow(search) {
+    const {ahead} = search;
+    ahead.reachForward(this.chosen(search).filter((one) => one.endOffset != null)
+      .map((one) => ({partition: one.partition, from: search.ends.get(one.partition) ?? one.startOffset, to: one.endOffset})));
+    const size = ahead.bytes + FOLLOW_BYTES_MAX;
+    await ahead.more(FOLLOW_ROWS_MAX, () => search === this.search && this.live.checked && ahead.bytes < size,
+      (record) => search === this.search && this.list.prepend(this.freshRow(record)));
+    if (search === this.search && this.live.checked && this.list.childElementCount > ROWS_MAX) this.begin();
+  }
+
+  freshRow(record) {
+    const element = this.row(record);
+    element.classList.add('fresh');
+    return element;
+  }
+
   async tail(search) {
     const grown = this.chosen(search).filter((one) => one.endOffset > (search.ends.get(one.partition) ?? one.startOffset));
     const scan = new Scan(grown.map((one) => ({partition: one.partition, to: one.endOffset,
       from: Math.max(one.startOffset, search.ends.get(one.partition) ?? 0)})), true, search.read);
     const rows = [];
-    await scan.more(ROWS_AT_ONCE, () => search === this.search && scan.bytes < TAIL_BYTES_MAX, (record) => rows.push(this.row(record)));
+    await scan.more(ROWS_AT_ONCE, () => search === this.search && scan.bytes < TAIL_BYTES_MAX, (record) => rows.push(this.freshRow(record)));
     if (search !== this.search || !this.live.checked) return;
     for (const one of grown) search.ends.set(one.partition, one.endOffset);
-    for (const element of rows) element.classList.add('fresh');
-    search.scan.looked += scan.looked;
-    search.scan.bytes += scan.bytes;
-    search.scan.undecoded += scan.undecoded;
     // What is shown has no hole: when more came than fits, the list begins anew, and "Older" goes on from there.
     if (!scan.isDone || this.list.childElementCount + rows.length > ROWS_MAX) {
       this.list.replaceChildren();
@@ -166,24 +259,21 @@ class Browser {
       this.life.ask('record-schema', {topic: this.name, partition: record.partition, offset: record.offset, isKey}));
     return row(record, onschema, async ({partition, offset, isCut}) => {
       this.live.checked = false;
-      if (!isCut) return null;
-      const step = await this.life.ask('records', {topic: this.name, partition, from: offset, to: offset + 1, limit: 1, whole: true})
-        .catch((error) => this.life.tell(this, error));
-      return step?.records[0];
+      return isCut && this.readRecord(partition, offset).catch((error) => this.life.tell(this, error));
     });
   }
 
   report(search) {
-    const {scan} = search;
+    const {scan, ahead} = search;
     if (!scan) return;
-    const shown = this.list.childElementCount;
-    patch(this.status, `${number(shown)} shown`, search.isFiltered && [` · scanned ${count(scan.looked, 'record')} (${bytes(scan.bytes)})`,
-      scan.left ? `, ${number(scan.left)} remaining` : ', search complete',
-      scan.undecoded > 0 && ` · ${count(scan.undecoded, 'record')} could not be decoded, and may match`], search.unknown > 0 && ` · ${count(search.unknown, 'partition')} could not be read`);
-    const next = search.hasFailed ? 'Try again' : search.isFiltered ? 'Scan more' : scan.newestFirst ? 'Older records' : 'Newer records';
+    const [shown, doubt] = [this.list.childElementCount, doubtOf(search)];
+    patch(this.status, `${number(shown)} shown`,
+      search.isFiltered && [` · scanned ${count(scan.looked + ahead.looked, 'record')} (${bytes(scan.bytes + ahead.bytes)})`,
+        scan.left ? `, ${number(scan.left)} remaining` : !doubt && ', search complete'], doubt && ` · ${doubt}`);
+    const next = search.failure ? 'Try again' : search.isFiltered ? 'Scan more' : scan.newestFirst ? 'Older records' : 'Newer records';
     const none = search.isFiltered ? 'No matching records.' : scan.newestFirst ? 'No records yet. They appear here as they arrive.' : 'No records at or after this position.';
     patch(this.foot, !scan.isDone ? h('.pager', h('button', {onclick: () => this.run(search, () => this.more(search))}, next))
-      : !shown && !search.hasFailed && empty(none));
+      : !shown && !search.failure && empty(doubt ? `Nothing was found so far, but ${doubt}.` : none));
   }
 }
 
@@ -198,5 +288,5 @@ export function records(life, session, name, onTopic) {
   return [browser.form, h('.card.flush',
     h('.row.bar', h('label.check', browser.live, 'Live'), browser.status, browser.stop, browser.told, produce),
     h('.record.titles', {'aria-hidden': 'true'}, ['Time', 'Partition · offset', 'Key', 'Value'].map((title) => h('span', title))),
-    browser.list, browser.foot, browser.dialogs), dialog];
+    browser.linked, browser.list, browser.foot, browser.dialogs), dialog];
 }

@@ -1,23 +1,24 @@
 // @ts-check
 // Resets a group's offsets: a form, a preview, and the result with the offsets that undo it.
+import {ask, isResponseLost} from './api.js';
 import {h, patch} from './dom.js';
-import {count, number} from './format.js';
+import {count, number, time as timeText} from './format.js';
 import {Listing, groupLink, heading, pill, topicLink} from './parts.js';
 import {zoneName} from './zone.js';
 
 /**
  * @typedef {{topic: string, partition: number, from: number | null, to: number | null, start: number | null, note?: string, outcome?: string}} Row
  * @typedef {{partitions: Row[], plan: string, previous: string}} Preview
- * @typedef {{partitions: Row[], error: string | null, undo: string}} Outcome
+ * @typedef {{partitions: Row[], error: string | null, undo: string, at: Date}} Outcome
  */
 
 const TARGETS = [['earliest', 'Earliest'], ['latest', 'Latest'], ['time', 'Time'], ['offset', 'Offset'], ['shift', 'Shift by'], ['csv', 'Saved offsets']];
 
 /**
- * The last reset that can be undone. It outlasts its view, but not the login.
- * @type {{session: object, id: string, outcome: Outcome} | null}
+ * Holds each session's resets that can be undone, newest first. They outlast their view, but not the login.
+ * @type {WeakMap<object, {id: string, outcome: Outcome}[]>}
  */
-let undoable = null;
+const undoable = new WeakMap();
 
 /**
  * Returns how many records the group skips, which is negative if it consumes them again. Without a committed offset this is an upper bound,
@@ -50,10 +51,11 @@ function partitionTable(rows) {
   return listing.element;
 }
 
-/** @param {string} csv */
-const savedOffsets = (csv) => csv && h('details.saved', h('summary', 'Previous offsets as CSV'),
+/** The file is named after the group and the time in UTC. @param {string} csv @param {string} id @param {Date} at */
+const savedOffsets = (csv, id, at) => csv && h('details.saved', h('summary', 'Previous offsets as CSV'),
   h('p.quiet', 'To restore them later, paste them under "Saved offsets", or pass the file to kafka-consumer-groups.sh --reset-offsets --from-file. ',
-    h('a', {href: `data:text/csv;charset=utf-8,${encodeURIComponent(csv)}`, download: 'previous-offsets.csv'}, 'Download')),
+    h('a', {href: `data:text/csv;charset=utf-8,${encodeURIComponent(csv)}`,
+      download: `${id}-offsets-${at.toISOString().replace(/[-:]|\.\d+/g, '')}.csv`}, 'Download')),
   h('pre', {tabindex: 0}, csv));
 
 class ResetView {
@@ -116,6 +118,7 @@ class ResetView {
   /** @param {string} message */
   refuse(message) {
     patch(this.refusal, h('p.notice.bad', message));
+    this.refusal.scrollIntoView({block: 'center'});
   }
 
   /** @param {object} request */
@@ -142,7 +145,8 @@ class ResetView {
         `The group will skip ${isUpperBound ? 'up to ' : ''}${count(total(1), 'record')} and consume ${count(total(-1), 'record')} again. `,
         firsts > 0 && `It also gets its first offset in ${count(firsts, 'partition')}. `, 'Nothing has changed yet.'),
       leftOut > 0 && h('p.notice.warn', `The reset leaves out ${count(leftOut, 'partition')}.`),
-      partitionTable(preview.partitions), savedOffsets(preview.previous), h('.row', apply));
+      partitionTable(preview.partitions), savedOffsets(preview.previous, this.id, new Date()), h('.row', apply));
+    this.previewed.firstElementChild?.scrollIntoView({block: 'nearest'});
   }
 
   /**
@@ -152,37 +156,40 @@ class ResetView {
   async apply({plan, previous, partitions}, button) {
     button.disabled = this.controls.disabled = true;
     try {
+      // Leaving the view must not cancel this call, because its response has the undo.
       /** @type {Outcome} */
-      const outcome = await this.life.ask('reset', {id: this.id, plan, previous});
+      const outcome = {...await ask('reset', {id: this.id, plan, previous}), at: new Date()};
       outcome.partitions.push(...partitions.filter((row) => row.to == null));
-      if (outcome.undo) undoable = {session: this.session, id: this.id, outcome};
+      if (outcome.undo) undoable.set(this.session, [{id: this.id, outcome}, ...undoable.get(this.session) ?? []]);
       this.dropPreview();
       this.showOutcomes(outcome);
+      this.applied.firstElementChild?.scrollIntoView({block: 'center'});
     } catch (error) {
       // The preview stays, because without a response it has the only copy of the previous offsets.
       const {message, status} = /** @type {Error & {status?: number}} */ (error);
-      this.refuse(status ? message : `${message} The offsets may have been reset. Save the previous offsets, and check the group.`);
+      this.refuse(isResponseLost({status}) ? `${message} The offsets may have been reset. Save the previous offsets, and check the group.` : message);
     }
     this.controls.disabled = false;
   }
 
   /** @param {Outcome} [latest] */
   showOutcomes(latest) {
-    const earlier = undoable?.session === this.session && undoable.id === this.id && undoable.outcome !== latest && undoable.outcome;
+    const earlier = (undoable.get(this.session) ?? []).filter(({id, outcome}) => id === this.id && outcome !== latest);
     patch(this.applied);
-    patch(this.applied, latest && this.outcomeSection('Result', latest), earlier && this.outcomeSection('Your earlier reset', earlier));
+    patch(this.applied, latest && this.outcomeSection('Result', latest),
+      earlier.map(({outcome}) => this.outcomeSection(`Your reset at ${timeText(+outcome.at)}`, outcome)));
   }
 
   /**
    * @param {string} title
    * @param {Outcome} outcome
    */
-  outcomeSection(title, {partitions, error, undo}) {
+  outcomeSection(title, {partitions, error, undo, at}) {
     const done = partitions.filter((row) => row.outcome === 'Reset').length;
     return [h('h2', title),
       h(done === partitions.length ? 'p.notice.good' : error ? 'p.notice.bad' : 'p.notice.warn', {role: 'status'},
         `Reset ${number(done)} of ${count(partitions.length, 'partition')}. `, error),
-      partitionTable(partitions), savedOffsets(undo),
+      partitionTable(partitions), savedOffsets(undo, this.id, at),
       undo && h('.row', h('button', {onclick: () => this.preview({to: 'csv', csv: undo})}, 'Preview an undo'))];
   }
 }

@@ -40,6 +40,13 @@ export class Scan {
     return this;
   }
 
+  // A scan from the oldest goes on to the end of these ranges, and starts on the partitions that are new to it.
+  reachForward(ranges) {
+    const own = new Map(this.lanes.map((lane) => [lane.partition, lane]));
+    for (const range of ranges) own.set(range.partition, {...this.#lane(range), ...own.get(range.partition), to: range.to});
+    this.lanes = [...own.values()];
+  }
+
   // Hands `take` the next `wanted` records. Once `mayRead()` says no, it hands out only what it has found already.
   async more(wanted, mayRead, take) {
     const unread = this.lanes.filter((lane) => lane.edge == null && lane.from < lane.to);

@@ -7,39 +7,46 @@ import {pill} from './parts.js';
 const CHILDREN_AT_ONCE = 100;
 const HEX_BYTES_MAX = 4096;
 
-// A number as it was written: 64-bit ids do not survive as JavaScript's numbers.
-class Digits {
-  constructor(text) {
-    this.text = text;
-  }
-}
+// In valid JSON, this matches each string, bracket and literal.
+const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}]|[^\s"[\]{},:]+/g;
 
 const octets = (field, most) => [...atob(field.base64).slice(0, most)].map((letter) => letter.charCodeAt(0));
 const hex = (list) => list.map((octet) => octet.toString(16).padStart(2, '0')).join(' ');
 
+// Returns the tree of {name, token, children}, or null if the field is not JSON. The result of JSON.parse() would round
+// numbers, drop repeated keys and reorder numeric ones.
 function parsed(field) {
   if (field.cut || !/^\s*[[{]/.test(field.text)) return null;
   try {
-    return JSON.parse(field.text, (key, value, context) => {
-      if (typeof value !== 'number') return value;
-      if (!context && Math.abs(value) > Number.MAX_SAFE_INTEGER) throw new RangeError('this browser would round it');
-      return new Digits(context?.source ?? String(value));
-    });
+    JSON.parse(field.text);
   } catch {
     return null;
   }
+  const open = [{children: []}];
+  let name = null;
+  for (const [token] of field.text.matchAll(TOKENS)) {
+    if (token === ']' || token === '}') {
+      open.pop();
+    } else if (open.at(-1).token === '{' && name == null) {
+      name = JSON.parse(token);
+    } else {
+      const {children} = open.at(-1);
+      children.push({name: name ?? children.length, token, children: token === '[' || token === '{' ? [] : null});
+      if (children.at(-1).children) open.push(children.at(-1));
+      name = null;
+    }
+  }
+  return {...open[0].children[0], name: null};
 }
 
-function tree(name, value, depth) {
+function tree({name, token, children: entries}, depth) {
   const label = name != null && h('span.key', `${name}: `);
-  if (value instanceof Digits) return h('', label, h('span.digits', value.text));
-  if (typeof value === 'string') return h('', label, h('span.string', JSON.stringify(value)));
-  if (value === null || typeof value !== 'object') return h('', label, h('span.digits', String(value)));
-  const entries = Object.entries(value);
-  const size = Array.isArray(value) ? `[ ${count(entries.length, 'item')} ]` : `{ ${count(entries.length, 'field')} }`;
+  if (token[0] === '"') return h('', label, h('span.string', JSON.stringify(JSON.parse(token))));
+  if (!entries) return h('', label, h('span.digits', token));
+  const size = token === '[' ? `[ ${count(entries.length, 'item')} ]` : `{ ${count(entries.length, 'field')} }`;
   const children = h('.children');
   function grow() {
-    children.append(...entries.splice(0, CHILDREN_AT_ONCE).map(([key, child]) => tree(key, child, depth + 1)));
+    children.append(...entries.splice(0, CHILDREN_AT_ONCE).map((child) => tree(child, depth + 1)));
     if (!entries.length) return;
     children.append(h('button', {onclick: ({target}) => {
       target.remove();
@@ -66,18 +73,19 @@ export function glimpse(field) {
   if (field?.decoded) return glimpse(field.decoded);
   if (field?.error) return [pill('warn', 'not decoded'), glimpse({...field, error: null})];
   if (!field || !field.size) return h('span.quiet', field ? 'empty' : 'null');
-  return field.text?.slice(0, 300) ?? h('span.digits', hex(octets(field, 48)));
+  return field.text?.slice(0, 300).replace(/\r?\n|\r/g, '↵') ?? h('span.digits', hex(octets(field, 48)));
+}
+
+function stored(field) {
+  if (!field?.size) return glimpse(field && {size: 0});
+  if (field.text == null) return dump(field);
+  return [h('pre', {tabindex: 0}, field.text), field.cut && h('p.quiet', `Truncated. The full size is ${bytes(field.size)}.`)];
 }
 
 export function whole(field) {
-  if (field?.decoded || field?.error) {
-    const raw = whole({...field, decoded: null, error: null});
-    return field.error ? [h('p.notice.warn', `Failed to decode: ${field.error}`), raw]
-      : [whole(field.decoded), h('details.raw', h('summary.quiet', 'Bytes'), raw)];
-  }
-  if (!field || !field.size) return glimpse(field);
-  if (field.text == null) return dump(field);
-  const json = parsed(field);
-  return json ? h('.tree', tree(null, json, 0))
-    : [h('pre', {tabindex: field.size > 300 && 0}, field.text), field.cut && h('p.quiet', `Truncated. The full size is ${bytes(field.size)}.`)];
+  if (!field) return stored(field);
+  const json = parsed(field.decoded ?? field);
+  const view = json ? h('.tree', tree(json, 0)) : field.decoded && stored(field.decoded);
+  return [field.error && h('p.notice.warn', `Failed to decode: ${field.error}`),
+    view ? [view, h('details.raw', h('summary.quiet', 'Raw'), stored(field))] : stored(field)];
 }

@@ -102,7 +102,7 @@ ItemOutcome ready_item(const KafkaCluster& cluster, const Inputs& inputs) {
   if (kube::number_at(inputs.cluster, "/status/observedGeneration", 0) < cluster.meta.generation)
     return {State::kMissing, "the operator has not observed the current spec"};
   const diagnosis::Verdict verdict = diagnosis::judge(
-      diagnosis::state_of(kube::object_at(inputs.cluster, "/status"), inputs.is_operator_stopped));
+      diagnosis::state_in_status(kube::object_at(inputs.cluster, "/status"), inputs.is_operator_stopped));
   if (inputs.is_operator_stopped) return {State::kUnknown, verdict.statements.front()};
   if (verdict.level > diagnosis::Level::kUnknown) return {State::kMissing, verdict.statements.front()};
   return missing_unless(kube::is_condition_true(inputs.cluster, "Ready"), "the cluster is not Ready");

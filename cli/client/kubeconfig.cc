@@ -73,8 +73,8 @@ std::string kubeconfig_of(const Options& options) {
   return !context || kube::load_kubeconfig(local, *context) ? local : "";
 }
 
-std::vector<std::string> kubeconfig_files(const Options& options) {
-  if (std::string file = kubeconfig_of(options); !file.empty()) return {std::move(file)};
+std::vector<std::string> kubeconfig_files(const std::string& named) {
+  if (!named.empty()) return {named};
   std::vector<std::string> files = kube::split_kubeconfig_list(variable_text("KUBECONFIG"));
   if (files.empty()) files.push_back(variable_text("HOME") + "/.kube/config");
   return files;
@@ -86,7 +86,7 @@ Result<kube::Credentials> credentials_of(const Options& options) {
     if (options.value(name) == "")
       return fail(Errc::kInvalidArgument, fmt::format("--{} must not be empty", name));
   }
-  const std::vector<std::string> files = kubeconfig_files(options);
+  const std::vector<std::string> files = kubeconfig_files(kubeconfig_of(options));
   const bool is_named =
       options.has("context") || !kubeconfig_of(options).empty() || !variable_text("KUBECONFIG").empty();
   // A pod with a kubeconfig, as a job of CI, works on another Kubernetes than the one that it runs in.

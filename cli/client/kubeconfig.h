@@ -26,8 +26,8 @@ std::string option_words(const Options& options, const std::vector<std::string_v
 // That of --kubeconfig, or the one that penstock-local has written, unless --context names another's. Empty
 // where kubectl's own order counts, which for a plugin of kubectl is always without the option.
 std::string kubeconfig_of(const Options& options);
-// That one, else those of $KUBECONFIG, else ~/.kube/config. Never none; they need not be there.
-std::vector<std::string> kubeconfig_files(const Options& options);
+// Returns `named`, or else the files of $KUBECONFIG, or else ~/.kube/config. They need not exist.
+std::vector<std::string> kubeconfig_files(const std::string& named);
 
 // Names the Kubernetes cluster on standard error. A command calls it before it changes anything there.
 void announce_target(const kube::Credentials& credentials);

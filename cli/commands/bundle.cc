@@ -210,7 +210,7 @@ Result<int> run_bundle(const Options& options) {
   if (const auto file = options.value("file"); file && ::access(file->c_str(), F_OK) == 0)
     return base::fail(base::Errc::kAlreadyExists, *file + " already exists");
   std::optional<Progress> progress(std::in_place, "reading Kubernetes");
-  Collector found(std::filesystem::path(kubeconfig_files(options).front()).parent_path(),
+  Collector found(std::filesystem::path(kubeconfig_files(kubeconfig_of(options)).front()).parent_path(),
                   static_cast<int>(lines.value_or(10'000)), *progress);
   const std::string name = options.positional().empty() ? "" : options.positional().front();
   if (!run_in_kube(options, [&](InKube kube) { return found.read_kubernetes(kube, name); })) return 1;

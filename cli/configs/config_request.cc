@@ -55,14 +55,10 @@ constexpr OptionSpec kConfigOptions[] = {
 
 // In the order in which Kafka's tool names them.
 constexpr ConfigEntity kEntities[] = {
-    {"broker-loggers", "broker-logger", 8, 6},
-    {"topics", "topic", kafka::kResourceTopic, kafka::kSourceDynamicTopic},
-    {"clients", "client", 0, 0, "client-id"},
-    {"users", "user", 0, 0, "user"},
-    {"brokers", "broker", kafka::kResourceBroker, 2},
-    {"ips", "ip", 0, 0, "ip"},
-    {"client-metrics", "client-metrics", 0, 0},
-    {"groups", "group", kResourceGroup, 8},
+    {"broker-loggers", "broker-logger", 8, 6},        {"topics", "topic", kafka::kResourceTopic, 1},
+    {"clients", "client", 0, 0, "client-id"},         {"users", "user", 0, 0, "user"},
+    {"brokers", "broker", kafka::kResourceBroker, 2}, {"ips", "ip", 0, 0, "ip"},
+    {"client-metrics", "client-metrics", 0, 0},       {"groups", "group", kResourceGroup, 8},
 };
 
 // What the request is about, by the general options or those with a type of their own.

@@ -13,6 +13,7 @@
 #include "cli/client/session.h"
 #include "cli/framework/child_process.h"
 #include "cli/framework/refuse.h"
+#include "cli/kube/kubectl.h"
 
 namespace penstock::cli {
 namespace {
@@ -133,9 +134,8 @@ void BackupSession::report(const backups::JobProgress& progress) {
 }
 
 base::Result<std::string> BackupSession::run_kubectl(std::vector<std::string> arguments) {
-  arguments.insert(arguments.begin(), {"kubectl", "--context=" + client_->credentials().context});
-  if (const std::string file = kubeconfig_of(options_); !file.empty())
-    arguments.insert(arguments.begin() + 1, "--kubeconfig=" + file);
+  TRY_ASSIGN(const auto command, kubectl_command(client_->credentials(), kubeconfig_of(options_)));
+  arguments.insert(arguments.begin(), command.begin(), command.end());
   return output_of(arguments);
 }
 

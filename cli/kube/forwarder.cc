@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/aio/sleep.h"
-#include "cli/framework/child_process.h"
+#include "cli/kube/kubectl.h"
 #include "operator/resources/desired/desired.h"
 
 namespace penstock::cli {
@@ -64,7 +64,7 @@ struct Forwarder::Forward {
 
 Forwarder::Forwarder(InKube kube, std::string kubeconfig, std::string cluster, Ports ports)
     : kube_(std::move(kube)),
-      target_{std::move(kubeconfig), kube_.client.credentials().context, kube_.ns},
+      kubeconfig_(std::move(kubeconfig)),
       cluster_(std::move(cluster)),
       ports_(ports) {}
 
@@ -94,6 +94,13 @@ Task<Result<>> Forwarder::refresh() {
   co_return Result<>{};
 }
 
+Result<ChildProcess> Forwarder::start_kubectl(const Forward& forward) const {
+  TRY_ASSIGN(auto command, kubectl_command(kube_.client.credentials(), kubeconfig_));
+  command.insert(command.end(), {"--namespace=" + kube_.ns, "port-forward", "pod/" + forward.pod.name,
+                                 fmt::format("{}:{}", forward.held.port(), resources::kClientPort)});
+  return ChildProcess::start(command);
+}
+
 std::vector<std::string> Forwarder::tend() {
   std::vector<std::string> words;
   for (const auto& [told, forward] : forwards_) {
@@ -109,7 +116,7 @@ std::vector<std::string> Forwarder::tend() {
       process.reset();
       continue;
     }
-    auto started = ChildProcess::start(kubectl_arguments(target_, forward->pod.name, forward->held.port()));
+    auto started = start_kubectl(*forward);
     if (started) process = std::move(*started);
     if (!started) words.push_back(started.error().what());
   }
@@ -127,8 +134,13 @@ Task<Result<>> Forwarder::start() {
     }
     if (starting == 0 || kube_.reactor.now() >= end) {
       if (listening > 0) co_return Result<>{};
-      co_return fail(Errc::kUnavailable,
-                     starting > 0 ? "timed out waiting for kubectl port-forward to open a port" : why);
+      for (const auto& [told, forward] : forwards_) {
+        if (!forward->process) continue;
+        const std::string words = forward->process->last_words();
+        why =
+            "timed out waiting for kubectl port-forward to open a port" + (words.empty() ? "" : ": " + words);
+      }
+      co_return fail(Errc::kUnavailable, why);
     }
     CO_TRY(co_await aio::sleep_for(kube_.reactor, kForwardTick));
   }

@@ -10,6 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "cli/framework/child_process.h"
 #include "cli/kube/forwards.h"
 #include "cli/kube/kube_command.h"
 
@@ -43,9 +44,10 @@ class Forwarder {
   aio::Task<base::Result<>> refresh();
   // Starts what is due. Returns the last words of those that have ended since the last call.
   std::vector<std::string> tend();
+  base::Result<ChildProcess> start_kubectl(const Forward& forward) const;
 
   const InKube kube_;
-  const ForwardTarget target_;
+  const std::string kubeconfig_;
   const std::string cluster_;
   const Ports ports_;
   std::map<int, std::unique_ptr<Forward>> forwards_;

@@ -50,13 +50,4 @@ base::Result<std::map<int, BrokerPod>> forwards_of(const nlohmann::json& pods) {
       "no broker accepts port forwards, which require spec.portForward or a listener without authentication");
 }
 
-std::vector<std::string> kubectl_arguments(const ForwardTarget& target, const std::string& pod, int port) {
-  std::vector<std::string> arguments = {"kubectl"};
-  if (!target.kubeconfig.empty()) arguments.push_back("--kubeconfig=" + target.kubeconfig);
-  if (!target.context.empty()) arguments.push_back("--context=" + target.context);
-  arguments.insert(arguments.end(), {"--namespace=" + target.ns, "port-forward", "pod/" + pod,
-                                     std::to_string(port) + ":" + std::to_string(resources::kClientPort)});
-  return arguments;
-}
-
 }  // namespace penstock::cli

@@ -25,12 +25,4 @@ struct BrokerPod {
 // ERRORS: kNotFound when there is no pod; kUnsupported when no broker listens on its loopback.
 base::Result<std::map<int, BrokerPod>> forwards_of(const nlohmann::json& pods);
 
-struct ForwardTarget {
-  std::string kubeconfig;  // Empty: kubectl finds its own.
-  std::string context;     // Named, since the current one may be another when a forward is started again.
-  std::string ns;
-};
-// The command line of the kubectl that carries one of them from `port` of this machine.
-std::vector<std::string> kubectl_arguments(const ForwardTarget& target, const std::string& pod, int port);
-
 }  // namespace penstock::cli

@@ -405,7 +405,7 @@ void add_verdicts(Json& report, std::optional<bool> is_operator_running) {
   report["operatorRunning"] = is_operator_running ? Json(*is_operator_running) : Json();
   for (Json& cluster : report["clusters"]) {
     const diagnosis::Verdict verdict =
-        diagnosis::judge(diagnosis::state_of(cluster, is_operator_running == false));
+        diagnosis::judge(diagnosis::state_in_status(cluster, is_operator_running == false));
     cluster["verdict"] = diagnosis::level_name(verdict.level);
     cluster["state"] = verdict.statements;
     if (is_operator_running == false) cluster["ready"] = nullptr;

@@ -146,12 +146,7 @@ base::Result<> RecordProducer::enqueue(const InputRecord& record, std::int64_t l
 }
 
 void RecordProducer::send(const InputRecord& record, std::int64_t line) {
-  const base::Result<> sent =
-      record.timestamp == 0
-          ? base::fail(base::Errc::kUnsupported,
-                       "librdkafka cannot write the timestamp 0; remove or change the field")
-          : enqueue(record, line);
-  if (!sent) {
+  if (const base::Result<> sent = enqueue(record, line); !sent) {
     const auto size = [](const std::string& bytes) { return bytes.size(); };
     report_failure(line, record.key.transform(size), record.value.transform(size), sent.error().what());
   }

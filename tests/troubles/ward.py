@@ -13,6 +13,7 @@ import unittest
 import kafka_schema
 import kafka_wire
 from cluster import Cluster
+from console import Console
 from penstock import BIN, run, wait_until
 
 COMBINED = "broker,controller"
@@ -33,6 +34,7 @@ def records(count, size=10, **options):
 
 class Ward(unittest.TestCase):
     maxDiff = None
+    asks_console = True
 
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-test-")))
@@ -107,7 +109,25 @@ class Ward(unittest.TestCase):
         self.assertTrue(done.stdout, done.stderr)
         report = json.loads(done.stdout)
         self.assertEqual(done.returncode, {"healthy": 0, "unknown": 1, "critical": 2, "warning": 3}[report["verdict"]])
+        self.examined = address[1:], arguments
         return report
+
+    def expect_in_console(self, finding, state):
+        """The console, with the doctor's address and login, must show the same finding, and be green only if the doctor's state is."""
+        address, arguments = self.examined
+        if not address:
+            return  # The doctor has read Kubernetes, and the console shows only the operator's conditions of that.
+        console = Console(address[0], {}, *(arguments if "--command-config" in arguments else ()), stderr=subprocess.DEVNULL)
+        try:
+            def shown():
+                status, report = console.call("findings")
+                return status == 200 and any(one["reason"] == finding["reason"] for one in report["findings"])
+            wait_until(shown, 2 * SECONDS, f"the console shows {finding['reason']}")
+            status, cluster = console.call("cluster")
+            if status == 200 and cluster["verdict"]["level"] == "healthy":
+                self.assertEqual(cluster["verdict"]["statements"], state)
+        finally:
+            console.stop()
 
     def expect(self, reason, subject, *effects, report=None):
         """The first finding, which is given back; `effects` are the reasons of what is told to come of it."""
@@ -120,6 +140,8 @@ class Ward(unittest.TestCase):
         for finding in report["findings"]:
             self.assertTrue(finding["evidence"] and finding["remedies"], shown)
         print(f"\n    {first['summary']}: {first['evidence'][0]}", end=" ... ", flush=True)
+        if self.asks_console:
+            self.expect_in_console(first, report["state"])
         return first
 
     def mend(self, finding, remedy=0, change=("", "")):

@@ -99,7 +99,7 @@ ClusterState state_of(const Facts& before, const Facts& now) {
   return state;
 }
 
-ClusterState state_of(const nlohmann::json& status, bool is_operator_stopped) {
+ClusterState state_in_status(const nlohmann::json& status, bool is_operator_stopped) {
   if (is_operator_stopped) return ClusterState::unknown(kOperatorStopped);
   ClusterState state = ClusterState::unknown("the operator has not reported it");
   for (const nlohmann::json& broker : kube::list_at(status, "/brokers")) {

@@ -45,7 +45,7 @@ ClusterState state_of(const view::Cluster& cluster);
 // A topic is hidden only if the brokers left it out both times, because it may be new or deleted.
 ClusterState state_of(const Facts& before, const Facts& now);
 // Reads a KafkaCluster. Its status is no evidence while no operator keeps it current.
-ClusterState state_of(const nlohmann::json& status, bool is_operator_stopped);
+ClusterState state_in_status(const nlohmann::json& status, bool is_operator_stopped);
 
 inline constexpr const char* kOperatorStopped = "no operator is running, so the status may be outdated";
 

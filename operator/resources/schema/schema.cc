@@ -53,7 +53,9 @@ class Validator {
     if (schema.value("x-kubernetes-int-or-string", false)) {
       if (value.is_string() || value.is_number_integer()) return true;
       add(path, "must be a string or an integer, but is " + type_name(value) +
-                    (value.is_boolean() ? ": put it in quotes" : ""));
+                    (value.is_boolean()  ? ": put it in quotes"
+                     : value.is_number() ? ": put it in quotes, or use a unit, as in 500m for 0.5"
+                                         : ""));
       return false;
     }
     if (!schema.contains("type")) return true;

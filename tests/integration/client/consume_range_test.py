@@ -91,7 +91,7 @@ class ConsumeRangeTest(unittest.TestCase):
             self.assertEqual(consumer.stdout.read(), b"3\n")
 
     def test_a_range_continues_at_the_log_start_when_its_next_records_are_deleted(self):
-        count = 300_000  # The consumer prefetches about 100,000 records while its output is blocked.
+        count = 300_000  # This takes several fetches, so most records are unread while the output is blocked.
         create_topics(self.broker, ["overtaken"])
         subprocess.run([BIN / "penstock", "produce", "overtaken", "--bootstrap-server", self.broker.bootstrap],
                        input="".join(f"{number}\n" for number in range(count)).encode(), check=True, timeout=120)
@@ -99,12 +99,13 @@ class ConsumeRangeTest(unittest.TestCase):
         json.dump({"version": 1, "partitions": [{"topic": "overtaken", "partition": 0, "offset": count - 10}]}, offsets)
         offsets.flush()
         command = self.command("overtaken", "--exit-at-end", "--command-property", "auto.offset.reset=latest")
-        with subprocess.Popen(command, stdout=subprocess.PIPE) as consumer:
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as consumer:
             self.assertEqual(consumer.stdout.readline(), b"0\n")
             run([BIN / "kafka-delete-records.sh", "--bootstrap-server", self.broker.bootstrap, "--offset-json-file", offsets.name])
             numbers = list(map(int, consumer.stdout.read().split()))
+            self.assertIn(f"to {count - 11} of overtaken-0 were deleted", consumer.stderr.read().decode())
         self.assertLess(len(numbers), count - 1, "the deletion overtook the consumer")
-        self.assertEqual((consumer.returncode, numbers[-10:]), (0, list(range(count - 10, count))))
+        self.assertEqual((consumer.returncode, numbers[-10:]), (1, list(range(count - 10, count))))
 
     def test_what_cannot_be_read_is_an_error(self):
         for topic, options, message in (("absent", ("--last", 1), "Unknown topic"),

@@ -144,6 +144,39 @@ class OneBroker(Verbs):
         suggested = self.refused("topics", "create", "--", "-dashed").split("'")[3]
         self.assertIn("-dashed", self.do("-c", suggested, program="sh").stdout)
 
+    def test_a_group_is_reset_from_a_file(self):
+        self.fill("rents", 10, "-p", 1)
+        self.read("rents", "renting", 4)
+        path = self.directory / "offsets.csv"
+
+        def committed():
+            return self.json("groups", "describe", "renting")["groups"][0]["partitions"][0]["committed"]
+        for rows, expected in (("rents,0,7\n", 7), ("other,rents,0,1\nrenting,rents,0,2\n", 2)):
+            path.write_text(rows)
+            before = committed()
+            self.do("groups", "reset", "renting", "--from-file", path)
+            self.assertEqual(committed(), before)
+            self.do("groups", "reset", "renting", "--from-file", path, "--execute")
+            self.assertEqual(committed(), expected)
+        for rows, why in (("rents,0,5\nrents,3,5\n", "rents-3"), ("rents,0,5\ntotal,,5\n", "2"), ("other,rents,0,1\n", "no rows")):
+            path.write_text(rows)
+            self.assertIn(why, self.refused("groups", "reset", "renting", "--from-file", path, "--execute"))
+            self.assertEqual(committed(), 2)
+
+    def test_an_emptied_topic_keeps_its_offsets_and_a_reader_learns_what_was_deleted(self):
+        self.fill("drafts", 10, "-p", 1)
+        self.fill("balances", 3, "-c", "cleanup.policy=compact")
+        self.refused("topics", "empty", "drafts", "draft")
+        self.assertIn("cleanup.policy", self.refused("topics", "empty", "balances"))
+        self.assertEqual([topic["records"] for topic in self.json("topics", "describe", "balances", "drafts")["topics"]], [3, 10])
+        self.assertEqual(self.json("topics", "empty", "drafts")["emptied"], ["drafts"])
+        self.do("produce", "drafts", text="new\n")
+        self.assertEqual(self.json("consume", "drafts", "--exit-at-end")["offset"], 10)
+        deleted = ("consume", "drafts", "--partition", 0, "--offset", 4)
+        for done in (self.do(*deleted, "--exit-at-end", status=1), self.do(*deleted, "--max-messages", 1)):
+            self.assertEqual(done.stdout, "new\n")
+            self.assertIn("Offsets 4 to 9 of drafts-0 were deleted", done.stderr)
+
     def test_a_reset_is_of_whole_topics(self):
         self.fill("wide", 1, "-p", 3)
         self.read("wide", "narrow", 1)

@@ -254,12 +254,24 @@ class ConnectTest(unittest.TestCase):
             self.assertEqual(other.recv(1), b"")
         self.assertEqual(len(proxy.seen), 1)
 
-    @unittest.skipUnless(shutil.which("kubectl"), "kubectl forwards the ports")
-    def test_a_tunnel_uses_the_proxy(self):
+    def add_running_broker(self):
         running = {"containerStatuses": [{"name": "b", "state": {"running": {"startedAt": "t"}}}]}
         container = {"name": "b", "env": [{"name": "PENSTOCK_LOOPBACK_LISTENER"}]}
         self.api.objects = {"kafkaclusters": [{"metadata": {"name": "demo"}}],
                             "pods": [{"metadata": {"name": "demo-0"}, "spec": {"containers": [container]}, "status": running}]}
+
+    @unittest.skipUnless(shutil.which("kubectl"), "kubectl forwards the ports")
+    def test_a_tunnel_reuses_the_login_of_the_plugin(self):
+        self.add_running_broker()
+        self.use_plugin({"token": "first"}, {"token": "second"})
+        self.assertIn("kubectl port-forward to pod demo-0", self.penstock("topics", status=1))
+        self.assertEqual(len(self.plugin_runs()), 1)
+        of_kubectl = {request["identity"] for request in self.api.seen if request["User-Agent"].startswith("kubectl/")}
+        self.assertEqual(of_kubectl, {self.identities()[0]})
+
+    @unittest.skipUnless(shutil.which("kubectl"), "kubectl forwards the ports")
+    def test_a_tunnel_uses_the_proxy(self):
+        self.add_running_broker()
         self.configure("https://api.test")
         self.assertIn("kubectl port-forward to pod demo-0", self.penstock("topics", status=1, HTTPS_PROXY=self.proxy().url))
         # The Google Cloud SDK's kubectl first asks for the server's version, as kubectl-dispatcher.

@@ -107,6 +107,17 @@ class UpTest(unittest.TestCase):
         self.assertEqual(self.processes(), [])
         self.assertEqual(list(self.home.iterdir()), [])
 
+    def test_two_homes_run_side_by_side_on_their_own_ports(self):
+        for name, port in (("first", 19092), ("second", 29092)):
+            self.environment = {**self.environment, "PENSTOCK_HOME": str(self.directory / name)}
+            self.addCleanup(subprocess.run, [self.link, "down"], env=self.environment, capture_output=True, check=True, timeout=180)
+            self.assertIn(f"Kafka is at localhost:{port}", self.penstock("up", "--detach", "--port", str(port)))
+            self.penstock("produce", "test", "--bootstrap-server", f"localhost:{port}", stdin=name + "\n")
+        for name, port in (("first", 19092), ("second", 29092)):
+            consumed = self.penstock("consume", "test", "--exit-at-end", "--bootstrap-server", f"localhost:{port}")
+            self.assertEqual([word for word in consumed.split() if word in ("first", "second")], [name])
+        self.assertIn("already running on port 29092", self.penstock("up", "--detach", "--port", "39092", status=1))
+
     def test_the_printed_commands_work_with_only_a_tls_listener_on_9093(self):
         manifest = self.manifest(ONE_BROKER + "  listeners: [{name: tls, port: 9093, tls: {}}]\n")
         output = self.penstock("up", "--detach", "--manifests", manifest)

@@ -9,6 +9,7 @@
 
 #include "cli/client/detour.h"
 #include "cli/framework/child_process.h"
+#include "cli/kube/kubectl.h"
 
 namespace penstock::cli::forwards_test {
 namespace {
@@ -36,11 +37,10 @@ TEST(Forwards, EachBrokerHasThePortThatItTells) {
 }
 
 TEST(Forwards, KubectlIsToldWhereAndWhich) {
-  EXPECT_EQ(
-      kubectl_arguments({"", "", "kafka"}, "demo-1", 9093),
-      (std::vector<std::string>{"kubectl", "--namespace=kafka", "port-forward", "pod/demo-1", "9093:9092"}));
-  EXPECT_EQ(kubectl_arguments({"f", "c", "kafka"}, "demo-1", 9093)[1], "--kubeconfig=f");
-  EXPECT_EQ(kubectl_arguments({"f", "c", "kafka"}, "demo-1", 9093)[2], "--context=c");
+  using Words = std::vector<std::string>;
+  EXPECT_EQ(kubectl_command({}, "").value(), Words{"kubectl"});
+  EXPECT_EQ(kubectl_command({.context = "c"}, "f").value(),
+            (Words{"kubectl", "--kubeconfig=f", "--context=c"}));
 }
 
 TEST(Detours, NoPortOfLocalhostLeadsToAnotherKafka) {

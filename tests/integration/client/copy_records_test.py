@@ -1,0 +1,134 @@
+#!/usr/bin/env python3
+"""`penstock consume -o json | penstock produce --input json`, the options that set a record's parts, and the filters."""
+import json
+import os
+import random
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+import libraries
+from console import create_topics
+from penstock import BIN, Broker
+
+sys.path.insert(0, str(libraries.of_python("confluent-kafka")))
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
+
+PARTITIONS = 3
+PIECES = (b"\n", b"\r\n", b"\0", b'"', b"\\", b"\\u0041", b"\t", b"null", b"\x7f", b"\xff", b"\xed\xa0\x80", b"\xc3", b"\xc0\x80", b" ",
+          b"\xef\xbb\xbf", "ü\u2028😀".encode(), b'{"value": 1}', b"a" * 17)
+
+
+def random_bytes(rng):
+    kind = rng.randrange(8)
+    if kind == 0:
+        return None
+    if kind == 1:
+        return rng.randbytes(rng.choice((1, 2, 3, 100, 70_000)))
+    return b"".join(rng.choices(PIECES, k=rng.randrange(5)))
+
+
+def random_record(rng):
+    headers = [(rng.choice(("trace", "trace", "", " ü\n")), random_bytes(rng)) for _ in range(rng.randrange(4))]
+    return {"key": random_bytes(rng), "value": random_bytes(rng), "headers": headers, "partition": rng.randrange(PARTITIONS),
+            "timestamp": rng.choice((1, 1_709_208_000_000, rng.randrange(1, 1_700_000_000_000)))}
+
+
+class CopyRecordsTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.directory = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="penstock-copy-"))
+        cls.broker = Broker(cls.directory, {"log.retention.ms": -1}).start()
+        cls.addClassCleanup(cls.broker.stop)
+
+    def shell(self, script, text="", status=0):
+        environment = {**os.environ, "PENSTOCK_BOOTSTRAP_SERVERS": self.broker.bootstrap, "PATH": f"{BIN}:{os.environ['PATH']}"}
+        done = subprocess.run(["bash", "-o", "pipefail", "-c", script], input=text, capture_output=True, text=True, env=environment,
+                              cwd=self.directory, timeout=120, check=False)
+        self.assertEqual(done.returncode, status, done.stderr)
+        return done
+
+    def write(self, topic, records):
+        create_topics(self.broker, [topic], PARTITIONS)
+        producer = Producer({"bootstrap.servers": self.broker.bootstrap, "enable.idempotence": True})
+        for record in records:
+            producer.produce(topic, **record)
+        self.assertEqual(producer.flush(60), 0)
+
+    def read(self, topic):
+        """Returns the records as an application sees them, by partition and offset."""
+        consumer = Consumer({"bootstrap.servers": self.broker.bootstrap, "group.id": "unused", "enable.auto.commit": False,
+                             "enable.partition.eof": True, "fetch.wait.max.ms": 10})
+        consumer.assign([TopicPartition(topic, index, OFFSET_BEGINNING) for index in range(PARTITIONS)])
+        records, ended = [], set()
+        while len(ended) < PARTITIONS:
+            message = consumer.poll(60)
+            if message.error():
+                self.assertEqual(message.error().code(), KafkaError._PARTITION_EOF)
+                ended.add(message.partition())
+            else:
+                records.append({"key": message.key(), "value": message.value(), "headers": message.headers() or [],
+                                "partition": message.partition(), "timestamp": message.timestamp()[1]})
+        consumer.close()
+        return sorted(records, key=lambda record: record["partition"])
+
+    def test_any_records_survive_a_pipe_and_a_file(self):
+        for seed, link in enumerate(("|", "> records.jsonl && < records.jsonl"), int(os.environ.get("PENSTOCK_SEED", "1"))):
+            with self.subTest(seed=seed):
+                rng = random.Random(seed)
+                records = [random_record(rng) for _ in range(1000)]
+                self.write(f"from{seed}", records)
+                create_topics(self.broker, [f"to{seed}"], PARTITIONS)
+                self.shell(f"penstock consume from{seed} --exit-at-end -o json {link} penstock produce to{seed} -i json --keep-partitions")
+                copied = self.read(f"to{seed}")
+                self.assertEqual(len(copied), len(records))
+                for copy, record in zip(copied, sorted(records, key=lambda record: record["partition"])):
+                    self.assertEqual(copy, record)
+
+    def test_dead_letters_are_sent_back_with_new_timestamps(self):
+        letter = {"key": b"k", "value": b"\0\0\0\0\x07\n\xff", "headers": [("error", b"timeout")]}
+        self.write("orders-dlq", [{**letter, "timestamp": 5}])
+        create_topics(self.broker, ["orders"], PARTITIONS)
+        self.shell("penstock consume orders-dlq --exit-at-end -o json | jq -c 'del(.timestamp)' | penstock produce orders --input json")
+        record, = self.read("orders")
+        self.assertEqual({name: record[name] for name in letter}, letter)
+        self.assertGreater(record["timestamp"], 5)
+
+    def test_a_file_with_a_bad_line_writes_nothing(self):
+        create_topics(self.broker, ["checked"], PARTITIONS)
+        for line, why in (('{"key": "k"}', "value is missing"), ('{"vaule": "v"}', "vaule"), ('{"value": {"id": 7}}', "--raw"),
+                          ('{"valueBase64": "a*b="}', "base64"), ('{"value": "v", "timestamp": 1.5}', "timestamp"),
+                          ('{"value": "\\ud800"}', ""), ('{"value": "v"', ""), ('{"value": "v", "timestamp": 0}', "timestamp 0")):
+            with self.subTest(line):
+                done = self.shell("cat > bad.jsonl; penstock produce checked -i json < bad.jsonl", f'{{"value": "good"}}\n{line}\n', status=1)
+                self.assertRegex(done.stderr, f"line 2: .*{why}")
+        self.assertEqual(self.read("checked"), [])
+
+    def test_options_set_the_key_the_headers_and_the_partition(self):
+        create_topics(self.broker, ["set"], PARTITIONS)
+        self.shell("penstock produce set --key k -H 'a= 1=2' -H a= --partition 2", "v\n")
+        self.assertIn("Lines that were not sent: 1", self.shell("penstock produce set --partition 3", "v\n", status=1).stderr)
+        record, = self.read("set")
+        self.assertEqual((record["key"], record["headers"], record["partition"]), (b"k", [("a", b" 1=2"), ("a", b"")], 2))
+
+    def test_text_output_says_what_it_cannot_hold(self):
+        for topic, value, why in (("lines", "a\nb", "line separator"), ("tombstone", None, "tombstone")):
+            self.write(topic, [{"key": "k", "value": value}] * 2)
+            self.assertEqual(self.shell(f"penstock consume {topic} --exit-at-end").stderr.count(why), 1)
+            self.assertNotIn("WARN", self.shell(f"penstock consume {topic} --exit-at-end -o json").stderr)
+
+    def test_filters(self):
+        values = [json.dumps(value) for value in ({"name": "Müller", "n": 7}, {"name": "Meier", "n": 70}, {"items": [{"sku": "S7"}]})]
+        self.write("people", [{"key": key, "value": value, "partition": 0} for key, value in zip(("p1", "p10", "p2"), values)])
+        for options, found in (("--key p1", [0]), ("--search müller", [0]), ("--search P1", [0, 1]), ("--where n=7", [0]),
+                               ("--where items.sku=S7", [2]), ("--key p1 --where n=70", []), ("--search p --max-messages 1", [0])):
+            with self.subTest(options):
+                printed = self.shell(f"penstock consume people --exit-at-end {options}").stdout
+                self.assertEqual(printed.splitlines(), [values[index] for index in found])
+        self.assertIn("group", self.shell("penstock consume people --group g --key p1", status=1).stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,65 +1,16 @@
 #!/usr/bin/env python3
 """Kafka Connect's distributed worker keeps what it knows in three compacted topics: its connectors, how far they are,
 and how they do. Brokers and the worker are restarted, and no line is lost or read again."""
-import json
-import subprocess
 import sys
 import unittest
-import urllib.error
-import urllib.request
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import compaction  # noqa: E402
-from connect import compile_lines  # noqa: E402
-from penstock import KAFKA_LIBS, quick_jvm, wait_until  # noqa: E402
-from ports import free_port  # noqa: E402
+from connect import Worker  # noqa: E402
+from penstock import wait_until  # noqa: E402
 from safety import wait_isr  # noqa: E402
 
 STATE = ("configs", "offsets", "status")
-JVM = ("-Xmx192m", *quick_jvm(), "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
-
-
-class Worker:
-    """Has the connectors of Lines.java."""
-
-    def __init__(self, directory, bootstrap):
-        self.process, self.log_path = None, directory / "worker.log"
-        self.url = f"http://127.0.0.1:{free_port()}"
-        self.classes = directory / "classes"
-        compile_lines(self.classes)
-        converter = "org.apache.kafka.connect.storage.StringConverter"
-        properties = {"bootstrap.servers": bootstrap, "group.id": "workers", "listeners": self.url,
-                      "key.converter": converter, "value.converter": converter, "plugin.discovery": "service_load",
-                      "offset.flush.interval.ms": "100", "scheduled.rebalance.max.delay.ms": "0",
-                      "config.storage.topic": "configs", "offset.storage.topic": "offsets",
-                      "status.storage.topic": "status", "offset.storage.partitions": "1",
-                      "status.storage.partitions": "1"}
-        self.config = directory / "worker.properties"
-        self.config.write_text("".join(f"{k}={v}\n" for k, v in properties.items()))
-
-    def start(self):
-        with open(self.log_path, "ab") as log:
-            self.process = subprocess.Popen(["java", *JVM, "-cp", f"{KAFKA_LIBS}/*:{self.classes}",
-                                             "org.apache.kafka.connect.cli.ConnectDistributed", self.config],
-                                            stdout=log, stderr=log)
-
-    def stop(self):
-        if self.process is not None:
-            self.process.terminate()
-            self.process.wait(timeout=60)
-            self.process = None
-
-    def ask(self, path, config=None):
-        """None while it cannot answer: it starts, or its group does."""
-        if self.process.poll() is not None:
-            raise AssertionError(f"the worker ended:\n{self.log_path.read_text()[-4000:]}")
-        request = urllib.request.Request(f"{self.url}/connectors/{path}", headers={"Content-Type": "application/json"},
-                                         data=config and json.dumps(config).encode(), method="PUT" if config else "GET")
-        try:
-            with urllib.request.urlopen(request, timeout=30) as reply:
-                return json.load(reply)
-        except (urllib.error.URLError, OSError):
-            return None
 
 
 class ConnectTest(compaction.CompactionTest):

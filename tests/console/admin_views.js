@@ -1,7 +1,7 @@
 // The time zone, ACLs, backups and offset resets, for admin_stage.py: node admin_views.js STORY URL [SHOTS]
 import assert from 'node:assert/strict';
 import {readFile} from 'node:fs/promises';
-import {withBrowser} from './browser.js';
+import {act, withBrowser} from './browser.js';
 
 const HTML = '<img src=x onerror=alert(1)><script>alert(2)</script>';
 const [story, url, shots] = process.argv.slice(2);
@@ -9,21 +9,30 @@ const [story, url, shots] = process.argv.slice(2);
 const press = (page, name) => page.getByRole('button', {name, exact: true}).click();
 const seeRow = (page, name) => page.getByRole('row', {name}).first().waitFor();
 
-async function logIn({page, go}, user) {
+async function logIn({page, go}, user, password = `of-${user}`) {
   await go('acls');
   await page.getByLabel('User').fill(user);
-  await page.getByLabel('Password').fill(`of-${user}`);
+  await page.getByLabel('Password').fill(password);
   await press(page, 'Log in');
 }
 
 async function acls({page, see, check}) {
-  await see('Only 5,000 of 6,005 ACLs are listed.');
+  await see('Only 5,000 of 6,008 ACLs are listed.');
   await see(`User:${HTML}`);
   await check('acls');
   await page.getByLabel('Resource name').fill('team-999.orders');
   await press(page, 'Search');
   await seeRow(page, /^User:team-999 Allow Read team-999\. Topic · Prefixed$/);
   assert.equal(await page.locator('tbody tr').count(), 1);
+  await page.getByLabel('Resource name').fill('secret ');
+  for (const principal of ['alice ', 'system:serviceaccount:shop:api']) {
+    await page.getByLabel('Principal').fill(principal);
+    await press(page, 'Search');
+    await page.getByRole('row').filter({hasText: 'User:'}).nth(1).waitFor({state: 'detached'});
+    await seeRow(page, `User:${principal.trim()} Deny Read secret`);
+  }
+  await page.reload();
+  await seeRow(page, 'User:system:serviceaccount:shop:api Deny Read secret');
 }
 
 async function resetAndUndo({page, see, go, check}) {
@@ -74,6 +83,53 @@ async function refusals({page, see, go}) {
   await see('has 1 active member');
 }
 
+// This follows resetAndUndo(), which has reset another group twice.
+async function undosAndLongRefusal({page, see, go}) {
+  await go('groups/wide/reset');
+  await page.getByRole('link', {name: 'wide'}).waitFor();
+  await press(page, 'Preview');
+  await see('The group will skip');
+  await act('paste', `penstock groups delete wide --bootstrap-server ${process.env.BOOTSTRAP}`);
+  await press(page, 'Reset 60 partitions');
+  const {y} = await page.getByText('The group does not exist.').boundingBox();
+  assert.ok(y > 0 && y < page.viewportSize().height, `the refusal is at ${y}`);
+
+  await go('groups/others/reset');
+  await page.getByRole('link', {name: 'others'}).waitFor();
+  await press(page, 'Preview');
+  await press(page, 'Reset 1 partition');
+  await page.getByText('Reset 1 of 1 partition.').waitFor();
+  await page.getByText('Previous offsets as CSV').click();
+  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('link', {name: 'Download'}).click()]);
+  assert.match(download.suggestedFilename(), /^others-offsets-\d{8}T\d{6}Z\.csv$/);
+  await go(`groups/${encodeURIComponent(HTML)}/reset`);
+  await page.getByRole('link', {name: HTML}).waitFor();
+  assert.deepEqual(await page.locator('.saved pre').allTextContents(), ['orders,0,7\n', 'orders,0,4\n']);
+}
+
+async function abortTransaction({page, see, go}) {
+  await go('transactions');
+  const command = await page.getByRole('row', {name: "month's end"}).locator('code').innerText();
+  assert.match(command, /forceTerminateTransaction .* --command-config client.properties$/);
+  await act('paste', command);
+  await see('No transaction is hanging');
+}
+
+// The user `rotated` may describe the cluster, and so list all groups, but describe none.
+async function secondTab({page, see, go, check}) {
+  const other = await page.context().newPage();
+  await other.goto(url);
+  await press(other, 'Log out');
+  await logIn({page: other, go: () => {}}, 'rotated', 'next');
+  await other.locator('#who', {hasText: 'rotated'}).waitFor();
+  await other.close();
+  await page.locator('#who', {hasText: 'rotated'}).waitFor();
+  await go('groups/busy');
+  await see('you are not authorized to describe this group');
+  assert.doesNotMatch(await page.locator('main').innerText(), /no committed offsets|no active members/i);
+  await check('group-not-authorized');
+}
+
 const STORIES = {
   async guarded(at) {
     const {page, see, go, check} = at;
@@ -84,7 +140,10 @@ const STORIES = {
     await see('Topic secret is restored as public-copy.');
     await check('backups');
     await resetAndUndo(at);
+    await undosAndLongRefusal(at);
     await refusals(at);
+    await abortTransaction(at);
+    await secondTab(at);
     await press(page, 'Log out');
     await logIn(at, 'reader');
     await see('Viewing ACLs requires the Describe permission');

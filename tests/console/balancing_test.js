@@ -16,6 +16,8 @@ const measured = new Balancing();
 assert.equal(measured.statusOf(running({a: 1000}), 0).bytesPerSecond, null);
 const {copiedBytes, bytesPerSecond} = measured.statusOf({...running({a: 800}), bytes: 1500}, 2000);
 assert.deepEqual([copiedBytes, bytesPerSecond], [700, 100]);
+// The bytes of a finished reassignment still count when the next one starts.
+assert.equal(measured.statusOf({...running({b: 1500}), bytes: 1500}, 4000).copiedBytes, 1500);
 
 const outpaced = new Balancing();
 for (let second = 0; second <= 80; second += 2) {

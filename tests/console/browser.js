@@ -1,7 +1,9 @@
 // Chromium, and what is asked of every view: no error, nothing serious for axe-core, nothing wider than the screen.
 import assert from 'node:assert/strict';
+import {once} from 'node:events';
 import {createRequire} from 'node:module';
 import {cpus} from 'node:os';
+import {createInterface} from 'node:readline';
 import {chromium} from 'playwright-core';
 
 const axe = createRequire(import.meta.url)('axe-core');
@@ -18,10 +20,20 @@ async function untilAtRest() {
   }
 }
 
+// Calls a method of the stage's actions in run.py, and returns its result.
+export async function act(name, ...values) {
+  const lines = createInterface({input: process.stdin});
+  console.log(`act ${JSON.stringify([name, ...values])}`);
+  const [line] = await once(lines, 'line');
+  lines.close();
+  return JSON.parse(line);
+}
+
 export async function withBrowser(url, shots, story, options = {}) {
   const browser = await chromium.launch({executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--disable-gpu']});
-  const page = await browser.newPage({viewport: {width: 1440, height: 900}, reducedMotion: 'reduce', ignoreHTTPSErrors: true, ...options});
-  page.setDefaultTimeout(30000);
+  const context = await browser.newContext({viewport: {width: 1440, height: 900}, reducedMotion: 'reduce', ignoreHTTPSErrors: true, ...options});
+  context.setDefaultTimeout(30000);
+  const page = await context.newPage();
   const faults = [];
   page.on('pageerror', (error) => faults.push(error.stack));
   page.on('dialog', (dialog) => faults.push('a script has run') && dialog.dismiss());

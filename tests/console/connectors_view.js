@@ -9,14 +9,17 @@ await withBrowser(url, shots, async ({page, see, go, check}) => {
   await go('connectors');
   await see('the state that the workers last reported');
   await see(/connect-cluster-status is unknown.*at most 16 MiB/);
-  assert.deepEqual(await page.locator('td:first-child > .name').allTextContents(), [HTML, 'orders', 'flapping', 'archive']);
-  assert.deepEqual(await page.locator('td .pill').allTextContents(), ['Failed', 'Task failed', 'Unknown', 'Running']);
+  assert.deepEqual(await page.locator('td:first-child > .name').allTextContents(), ['real', HTML, 'orders', 'orphan', 'flapping', 'archive']);
+  assert.deepEqual(await page.locator('td .pill').allTextContents(), ['Task failed', 'Failed', 'Task failed', 'Task failed', 'Unknown', 'Running']);
   await see('Task 1 failed on 10.0.0.2:8083');
   await see('Root cause: java.net.ConnectException: Connection refused');
   await check('connectors');
-  await page.getByRole('button', {name: 'Show trace'}).first().click();
-  await see(`Caused by: ${HTML}`);
-  await page.getByRole('button', {name: 'Close'}).click();
+  await see(/Root cause: java.nio.file.NoSuchFileException: .*missing.txt/);
+  for (const [connector, trace] of [['real', 'Lines$Reader.poll'], [HTML, `Caused by: ${HTML}`], ['orphan', 'no status record']]) {
+    await page.getByRole('row').filter({has: page.getByText(connector, {exact: true})}).getByRole('button', {name: 'Show trace'}).click();
+    await page.getByRole('dialog').getByText(trace).waitFor();
+    await page.getByRole('button', {name: 'Close'}).click();
+  }
   await page.getByLabel('Filter connectors').fill('refused');
   await page.getByRole('button', {name: 'Show trace'}).click();
   await see('ErrorHandler.java:67');

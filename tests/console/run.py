@@ -6,7 +6,7 @@
 Stages: vendor (page/vendor is what the lock file says), scan, data, down (a broker is killed), reader (ACLs), token (HTTPS and
 OAuth; a session ends), groups (all group types), many (10,000 topics), balancing (a throttled rebalance, with and without the
 operator's status), admin (the time zone, ACLs, backups and offset resets), schemas (Avro, Protobuf and JSON Schema records), connectors
-(Kafka Connect's status topics).
+(Kafka Connect's status topics, and a real worker), incidents (stored values, Live, a failing store, a moving coordinator, a lost quorum).
 Every view is checked by axe-core and for overflow; with --shots also at 390 px and in the dark, and pictures
 are kept. Needs `apt-get install chromium kcat`, and Node 20 with npm.
 """
@@ -18,6 +18,7 @@ import json
 import os
 import pathlib
 import random
+import signal
 import subprocess
 import sys
 import tempfile
@@ -30,6 +31,7 @@ sys.path.insert(0, str(HERE.parent / "support"))
 import admin_stage  # noqa: E402
 import connectors_stage  # noqa: E402
 import group_members  # noqa: E402
+import incidents_stage  # noqa: E402
 import kafka_wire  # noqa: E402
 import schemas_stage  # noqa: E402
 from cluster import Cluster  # noqa: E402
@@ -161,6 +163,14 @@ def group_types(stack, directory, stages, browse):
     stack.callback(broker.kill)
     create_topics(broker, ["orders"])
     produce(broker, "orders", "first\nsecond\n")
+    create_topics(broker, ["clicks"], 3)
+    for partition in range(3):
+        produce(broker, "clicks", "click\n" * 10 ** partition, "-p", partition)
+    commit(broker, "triplets", "clicks", dict.fromkeys(range(3), 0))
+    triplets = [stack.enter_context(group_members.ConsumerMember(broker, "triplets", ["clicks"], client="rdkafka")).join() for _ in range(3)]
+    wait_until(lambda: all([member.heartbeat(TopicPartitions=member.assignment) and len(member.assignment) == 1
+                            and len(member.assignment[0]["Partitions"]) == 1 for member in triplets]), 60, "each member has one partition")
+    os.environ["MEMBERS"] = json.dumps({member.assignment[0]["Partitions"][0]: member.id for member in triplets})
     run([BIN / "kafka-share-groups.sh", "--bootstrap-server", broker.bootstrap, "--reset-offsets", "--group", "workers",
          "--topic", "orders", "--to-earliest", "--execute"])
     for member in (group_members.ConsumerMember(broker, "billing", ["orders"]), group_members.StreamsMember(broker, "totals", "orders"),
@@ -198,9 +208,25 @@ def balancing(stack, directory, stages, browse):
     browse("reassigning", console)
     (directory / "balancing.json").write_text(json.dumps({
         "mode": "OnScale", "state": "Waiting", "reason": "RollingRestart", "message": f"A rolling restart is in progress {HTML}",
-        "lastTransitionTime": "2026-01-02T03:04:05Z", "runningMoves": 2, "remainingMoves": 1234, "remainingBytes": 3 << 30,
+        "lastTransitionTime": "2026-01-02T03:04:05Z", "runningMoves": 2, "remainingMoves": 1234, "remainingBytes": 3 << 30, "copiedBytes": 1 << 30,
         "notes": [{"reason": "UnevenRacks", "message": "Add one broker to each rack."}]}))
     browse("waiting", console)
+
+
+def run_story(command, actions):
+    """Calls a method of `actions` for each act() of browser.js."""
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as story:
+        try:
+            for line in story.stdout:
+                if line.startswith("act "):
+                    name, *values = json.loads(line.removeprefix("act "))
+                    print(json.dumps(getattr(actions, name)(*values)), file=story.stdin, flush=True)
+                else:
+                    print(line, end="", flush=True)
+        except BaseException:
+            story.send_signal(signal.SIGINT)  # Playwright then closes Chromium and exits.
+            raise
+    assert story.returncode == 0, f"the story {command[2]} failed"
 
 
 def main():
@@ -208,15 +234,16 @@ def main():
     parser.add_argument("--shots", default="")
     parser.add_argument("stages", nargs="*")
     arguments = parser.parse_args()
-    every = {"vendor", "scan", "data", "down", "reader", "token", "groups", "many", "balancing", "admin", "schemas", "connectors"}
+    every = {"vendor", "scan", "data", "down", "reader", "token", "groups", "many", "balancing", "admin", "schemas", "connectors",
+             "incidents"}
     stages = set(arguments.stages) or every
     if stages - every:
         parser.error(f"there is no stage {', '.join(stages - every)}")
     if not (HERE / "node_modules").exists():
         run(["npm", "ci", "--ignore-scripts", "--no-audit", "--prefix", HERE], timeout=300)
 
-    def browse(stage, console, script="views.js"):
-        subprocess.run(["node", HERE / script, stage, console.url, arguments.shots], check=True)
+    def browse(stage, console, script="views.js", actions=None):
+        run_story(["node", HERE / script, stage, console.url, arguments.shots], actions)
     if "scan" in stages:
         subprocess.run(["node", HERE / "scan_test.js"], check=True)
     if "balancing" in stages:
@@ -224,7 +251,7 @@ def main():
     for names, stage in (({"vendor"}, lambda _, directory, *rest: check_vendor(directory)), ({"data", "down"}, three_brokers),
                          ({"reader"}, reader), ({"token"}, token), ({"groups"}, group_types), ({"many"}, many),
                          ({"balancing"}, balancing), ({"admin"}, admin_stage.run), ({"schemas"}, schemas_stage.run),
-                         ({"connectors"}, connectors_stage.run)):
+                         ({"connectors"}, connectors_stage.run), ({"incidents"}, incidents_stage.run_stage)):
         if names & stages:
             with tempfile.TemporaryDirectory(prefix="penstock-console-") as directory, contextlib.ExitStack() as stack:
                 stage(stack, pathlib.Path(directory), stages, browse)

@@ -65,7 +65,7 @@ const STAGES = {
       await page.locator('.record > summary', {hasText: '0 · 0'}).press('Enter');
       await see(name);
       for (const text of ['id: 9007199254740993', `note: "${HTML}"`, ...shown]) await page.locator('.tree', {hasText: text}).first().waitFor();
-      await page.getByText('Bytes', {exact: true}).last().click();
+      await page.getByText('Raw', {exact: true}).last().click();
       await see(/^0000 {2}00 00 00 00/);
       await page.locator('.record[open] .type', {hasText: /^Order$/}).waitFor();
       await check(`decoded-${topic}`);
@@ -131,25 +131,33 @@ const STAGES = {
   async reassigning({page, see, go, check}) {
     await go('');
     await see('Partition reassignments');
-    await see(/^2 running reassignments: .* of [\d.]+ MiB copied$/);
+    await see(/^Reassigning orders$/);
+    assert.equal(await page.locator('.balancing progress').count(), 0, 'without the operator, the total is unknown');
     await page.locator('.balancing .facts', {hasText: /Time left\s*[\d.]+ (s|min)/}).waitFor();
     await check('reassigning');
   },
 
-  async waiting({see, go, check}) {
+  async waiting({page, see, go, check}) {
     for (const path of ['', 'brokers']) {
       await go(path);
       for (const text of [/^Waiting$/, `RollingRestart: A rolling restart is in progress ${HTML}`, /^1,234$/, /^3.0 GiB$/, 'each rack']) await see(text);
+      assert.deepEqual((await page.locator('.balancing').innerText()).match(/copied.*\n.*/gi), ['Copied\n1.0 GiB']);
+      assert.equal(await page.locator('.balancing progress').evaluate((bar) => bar.position), 0.25);
       await check(`waiting-${path || 'overview'}`);
     }
   },
 
-  async groups({see, go, check}) {
+  async groups({page, see, go, check}) {
     for (const [path, ...texts] of [['groups', /^Consumer$/, /^Share$/, /^Streams$/, /^Not ready$/], ['groups/billing', 'Target epoch', /^1 partition$/],
       ['groups/workers', 'Start offset', /^2 members$/], ['groups/totals', 'Topology epoch', /^0_0, 1_0$/], ['groups/waiting', /source topics exist: absent$/]]) {
       await go(path);
       for (const text of texts) await see(text);
       await check(`types-${path.replace('/', '-')}`);
+    }
+    await go('groups/triplets');
+    for (const [partition, id] of Object.entries(JSON.parse(process.env.MEMBERS))) {
+      await page.getByRole('row', {name: `clicks ${partition} rdkafka 127.0.0.1 ${id}`}).waitFor();
+      await page.getByRole('row', {name: new RegExp(`^rdkafka 127.0.0.1 ${id} ${10 ** partition} `)}).waitFor();
     }
   },
 
@@ -165,6 +173,7 @@ const STAGES = {
     await see('a public word');
     assert.ok(!await page.getByRole('button', {name: 'Produce'}).isVisible());
     for (const [path, text] of [['', 'require the Describe permission'], ['topics', 'listed'], ['groups', 'readers'], ['brokers', 'require the Describe permission'],
+      ['transactions', /unknown, because you lack the Read permission: listed$/], ['transactions', 'Unknown, because not every partition'],
       ['topics/listed', /Failed to fetch records from topic listed: .*uthoriz/]]) {
       await go(path);
       await see(text);

@@ -13,7 +13,7 @@ from penstock import BIN, Broker, run, wait_until
 TOPIC, GROUP, CLUSTER = 2, 3, 4
 LITERAL, PREFIXED = 3, 4
 READ, DESCRIBE = 3, 8
-ALLOW = 3
+DENY, ALLOW = 2, 3
 
 
 def acl(resource: int, name: str, operation: int, principal: str = "User:reader", pattern: int = LITERAL) -> dict[str, Any]:

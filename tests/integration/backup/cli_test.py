@@ -176,8 +176,13 @@ class CommandTest(unittest.TestCase):
         console = Console(source.bootstrap, {1: source})
         self.addCleanup(console.stop)
         self.backup("create", *at_source)
-        storage = wait_until(lambda: console.call("pulse")[1].get("objectStorage"), 60, "the console shows the object store")
+
+        def storage_with_backup():
+            storage = console.call("pulse")[1].get("objectStorage")
+            return storage and storage["backupAgeMs"] is not None and storage
+        storage = wait_until(storage_with_backup, 60, "the console shows the backup")
         self.assertGreaterEqual(storage.pop("backupAgeMs"), 0)
+        self.assertGreaterEqual(storage.pop("checkAgeMs"), 0)
         self.assertEqual(storage, {"errors": {}, "failing": False, "uploadLagBytes": 0})
 
     def test_ambiguous_options_are_rejected(self):

@@ -110,7 +110,7 @@ class CallsTest(unittest.TestCase):
             return [one["remedies"][0]["command"] for one in self.call("findings", admin)[1].get("findings", [])
                     if one["reason"] == "MinISRAboveReplicas"]
         wait_until(remedies, 60, "the doctor has looked")
-        self.assertEqual(remedies()[0].split()[-2:], ["--bootstrap-server", self.broker.logins])
+        self.assertEqual(remedies()[0].split()[-4:], ["--bootstrap-server", self.broker.logins, "--command-config", "client.properties"])
 
     def test_a_transaction_that_hangs_is_ended_by_what_the_page_shows(self):
         plain = Console(self.broker.bootstrap, {})

@@ -75,6 +75,19 @@ TEST(ConsoleHistory, ObjectStorageIsTheTotalOfAllBrokers) {
   EXPECT_EQ(history.object_storage().last_backup_ms, 7000);
 }
 
+TEST(ConsoleHistory, TheStoreFailsForAWhileAfterAFailedRequest) {
+  History history;
+  const auto is_failing = [&history](std::int64_t at_ms, const std::string& errors) {
+    const std::string text = "penstock_remote_store_errors_total{fault=\"denied\"} " + errors + "\n";
+    history.add({.at_ms = at_ms, .readings = {{1, read_metrics(text)}}});
+    return history.object_storage().is_failing;
+  };
+  EXPECT_FALSE(is_failing(1000, "3"));
+  EXPECT_TRUE(is_failing(2000, "4"));
+  EXPECT_TRUE(is_failing(3000, "4"));
+  EXPECT_FALSE(is_failing(2000 + History::kStoreFailingMs, "4"));
+}
+
 TEST(ConsoleHistory, MirrorsComeFromTheirCoordinator) {
   History history;
   history.add(

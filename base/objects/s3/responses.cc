@@ -66,8 +66,11 @@ StoreResult<ListPage> parse_list_page(std::string_view body, std::string_view st
       continue;
     }
     std::int64_t size_bytes = 0;
-    const auto modified_ms = base::parse_date_time_ms(entry["LastModified"].text);
-    if (!modified_ms || !RE2::FullMatch(entry["Size"].text, kSize, &size_bytes))
+    const std::string& modified = entry["LastModified"].text;
+    const auto modified_ms = base::parse_date_time_ms(modified);
+    // A time without a zone could be local, and deletions depend on it.
+    const bool has_zone = modified_ms && modified.find_first_of("Z+-", 10) != std::string::npos;
+    if (!has_zone || !RE2::FullMatch(entry["Size"].text, kSize, &size_bytes))
       return invalid_listing("an object has no valid Size or LastModified");
     // The other times of a store have whole seconds, and are compared with this one.
     if (validate_key(key)) page.objects.push_back({std::move(key), size_bytes, *modified_ms / 1000 * 1000});

@@ -78,8 +78,11 @@ Verdict verdict_of(const Report& report, const ClusterState& state) {
   }
   if (found == Level::kHealthy && verdict.level > Level::kUnknown)
     verdict.statements.emplace_back("This began during the check, so run it again");
-  verdict.level =
-      report.is_blind ? Level::kUnknown : std::max(found, std::min(verdict.level, Level::kUnknown));
+  // Without any broker's answer, a warning does not show that nothing worse has happened.
+  const bool may_be_worse =
+      !report.is_reached && verdict.level == Level::kUnknown && found < Level::kCritical;
+  verdict.level = report.is_blind || may_be_worse ? Level::kUnknown
+                                                  : std::max(found, std::min(verdict.level, Level::kUnknown));
   for (std::string& statement : verdict.statements) make_printable(statement);
   return verdict;
 }

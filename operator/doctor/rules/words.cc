@@ -18,6 +18,7 @@ bool is_obeyed(std::string_view character) {
   const auto is_within = [&](std::string_view first, std::string_view last) {
     return character >= first && character <= last;
   };
+  if (character.size() == 1) return !is_printable(character.front());
   return is_within("\xc2\x80", "\xc2\x9f") || is_within("\xe2\x80\xa8", "\xe2\x80\xae") ||
          is_within("\xe2\x81\xa6", "\xe2\x81\xa9");
 }
@@ -40,8 +41,7 @@ std::string span_text(std::int64_t ms) {
 std::string printable(std::string_view text) {
   std::string shown;
   while (!text.empty()) {
-    const std::string_view character =
-        text.substr(0, is_printable(text.front()) ? 1 : base::utf8_sequence_bytes(text));
+    const std::string_view character = text.substr(0, base::utf8_sequence_bytes(text));
     const bool is_shown = !character.empty() && !is_obeyed(character);
     shown += is_shown ? std::string(character)
                       : fmt::format("\\x{:02x}", static_cast<unsigned char>(text.front()));

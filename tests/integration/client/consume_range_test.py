@@ -108,7 +108,7 @@ class ConsumeRangeTest(unittest.TestCase):
         self.assertEqual((consumer.returncode, numbers[-10:]), (1, list(range(count - 10, count))))
 
     def test_what_cannot_be_read_is_an_error(self):
-        for topic, options, message in (("absent", ("--last", 1), "Unknown topic"),
+        for topic, options, message in (("absent", ("--last", 1), "topic absent: unknown topic"),
                                         ("timed", ("--last", 1, "--partition", 3), "does not exist"),
                                         ("timed", ("--last", 1, "--group", "g"), "group"),
                                         ("timed", ("--since", "noon"), "expected a time"),

@@ -116,7 +116,7 @@ class CopyRecordsTest(unittest.TestCase):
     def test_text_output_says_what_it_cannot_hold(self):
         for topic, value, why in (("lines", "a\nb", "line separator"), ("tombstone", None, "tombstone")):
             self.write(topic, [{"key": "k", "value": value}] * 2)
-            self.assertEqual(self.shell(f"penstock consume {topic} --exit-at-end").stderr.count(why), 1)
+            self.assertEqual(self.shell(f"penstock consume {topic} --exit-at-end").stderr.count(f"{why}, which"), 1)
             self.assertNotIn("WARN", self.shell(f"penstock consume {topic} --exit-at-end -o json").stderr)
 
     def test_filters(self):

@@ -40,7 +40,8 @@ options:
 JSON fields (unknown values are null):
   clusters[]: namespace, name, clusterId, ready, bootstrapServers, replicas, readyReplicas, generation,
     observedGeneration, conditions[], controllerId, voters[], fencedBrokers, underReplicatedPartitions,
-    underMinISRPartitions, offlinePartitions, lastFailover, rollout
+    underMinISRPartitions, offlinePartitions, lastFailover, rollout,
+    verdict (healthy, unknown, warning or critical), state[]
   clusters[].balancing: mode, state, reason, message, lastTransitionTime, runningMoves, remainingMoves,
     remainingBytes, copiedBytes, bytesPerSecond, requiredBytesPerSecond, estimatedSeconds, summary,
     notes[]; fields that do not apply are absent
@@ -52,6 +53,7 @@ JSON fields (unknown values are null):
     reassignment, generation, observedGeneration, conditions[]
   resources[]: kind, namespace, name, cluster, clusterNamespace, ready, generation,
     observedGeneration, conditions[], for every other kind; --check ignores backups and restores
+  operatorRunning: if it is false, each cluster's ready is null
   forbiddenKinds[]: kinds that you may not list, present only if there are any
   refusedManifests[]: manifests that a local cluster rejected, present only if there are any
 )");

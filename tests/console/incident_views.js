@@ -101,8 +101,15 @@ async function live(at) {
   await see(/Live is behind by \d+ records/);
   await see(/^907 shown .* search complete/);
 
-  await openTopic(at, 'reborn');
-  await see('first life');
+  // The responses have no offsets, as for a partition without a leader.
+  await page.route('**/api/topic', async (route) => {
+    const topic = await (await route.fetch()).json();
+    await route.fulfill({json: {...topic, partitions: topic.partitions.map((one) => ({...one, endOffset: null}))}});
+  });
+  await at.go('topics/reborn?text=life');
+  await see('Nothing was found so far, but 1 partition could not be read.');
+  await page.unrouteAll({behavior: 'wait'});
+  await see(/^3 shown .* search complete/);
   await act('recreate_topic');
   await see('second life');
   assert.equal(await listed(page).count(), 1);

@@ -27,7 +27,7 @@ const localTime = (date) => Number.isNaN(+date) ? '' : new Date(date - date.getT
 function doubtOf({unknown, scan, ahead}) {
   const undecoded = scan.undecoded + ahead.undecoded;
   return [undecoded > 0 && `${count(undecoded, 'record')} could not be decoded, and may match`,
-    unknown > 0 && `${count(unknown, 'partition')} could not be read`,
+    unknown.size > 0 && `${count(unknown.size, 'partition')} could not be read`,
     !ahead.isDone && `Live is behind${ahead.left ? ` by ${count(ahead.left, 'record')}` : ''}`].filter(Boolean).join(' · ');
 }
 
@@ -168,7 +168,7 @@ class Browser {
       const startOf = (one) => starts ? starts[one.partition] ?? one.endOffset
         : Math.max(one.startOffset, this.from.value === 'Offset' ? Number(this.offset.value) : 0);
       const known = this.chosen(search).filter((one) => one.endOffset != null);
-      search.unknown = this.chosen(search).length - known.length;
+      search.unknown = new Set(this.chosen(search).filter((one) => one.endOffset == null).map((one) => one.partition));
       search.ends = new Map(known.map((one) => [one.partition, one.endOffset]));
       search.scan = new Scan(known.map((one) => ({partition: one.partition, from: startOf(one), to: one.endOffset})),
         this.from.value === 'Newest', search.read);
@@ -191,8 +191,11 @@ class Browser {
     const lock = search.isFiltered ? 'isFollowing' : 'isBusy';
     if (search[lock]) return;
     search[lock] = true;
+    const online = this.chosen(search).filter((one) => one.endOffset != null);
     search.liveFailure = await (search.isFiltered ? this.follow(search) : this.tail(search)).then(() => null, (error) => error);
     search[lock] = false;
+    // Live reads a partition from its start if the search could not.
+    if (!search.liveFailure && this.live.checked) for (const one of online) search.unknown.delete(one.partition);
     this.conclude(search);
   }
 

@@ -56,7 +56,8 @@ penstock_shared_unit(broker_storage speed "broker/(storage|net)/[^/]+$")
 penstock_shared_unit(broker_replication speed NO_EXCEPTIONS broker/replication/ broker/server/dispatch/
                      "broker/handlers/(handler\\.|records/(fetch|partition_lookup|produce|replica_waits))")
 penstock_shared_unit(cli_records speed "cli/records/(console_(formatter|sink)|line_reader|record_(decoder|encoder|input|json|printer|producer))"
-                     "cli/consumer/batch_reader" "cli/decode/json_writer" "cli/framework/(interrupt|output)")
+                     "cli/records/(consumer_positions|topic_consumer)" cli/commands/consume.cc cli/consumer/batch_reader
+                     "cli/decode/json_(document|writer)" "cli/framework/(interrupt|output)")
 
 # The simulation and the operator's tests spend their time in these, so optimizing them saves more than it costs.
 penstock_shared_unit(kafka_messages size NO_EXCEPTIONS generated/kafka/messages/ "kafka/(client|groups)/")

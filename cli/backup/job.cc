@@ -100,7 +100,8 @@ std::string completed_text(const JobRequest& request, const Outcome& outcome) {
           request.selection.until_ms ? ", up to " + kube::rfc3339(*request.selection.until_ms) : "",
           gaps + advice_after_restore(request));
     case Action::kReleaseRetention:
-      return fmt::format("Resumed retention and compaction of {}.\n", topics_text(request));
+      return fmt::format("No restore suspends the retention or compaction of {} now.\n",
+                         topics_text(request));
     case Action::kCancel:
       return outcome.message + "\n";
   }

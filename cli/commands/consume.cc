@@ -250,7 +250,7 @@ Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, 
     count += is_selected ? 1 : 0;
     unwritten_bytes += std::max(printed_bytes, message->len) + sizeof(*message);
     if (unwritten_bytes >= kUnwrittenBytesMax) TRY(write_out());
-    last_record = Clock::now();
+    if (request.timeout_ms) last_record = Clock::now();
   }
   TRY(write_out());
   return formatter.check_decoded();

@@ -106,7 +106,7 @@ def routes(fixture: Fixture) -> dict[str, dict[str, Any]]:
     offsets = "".join(f"wide,{index},0\n" for index in range(len(fixture.topics)))
     return {**{name: {} for name in ("cluster", "pulse", "findings", "groups", "transactions", "topics", "acls", "backups", "connectors")},
             "configs": {"name": "wide"}, "group": {"id": "wide"}, "topic": {"name": "wide"}, "topic-sizes": {"names": fixture.topics[:50]},
-            "offsets": {"topic": "wide"}, "connector-trace": {"topic": "connect-status", "connector": "c0"}, "records": scan,
+            "offsets": {"topic": "wide", "timestamp": 0}, "connector-trace": {"topic": "connect-status", "connector": "c0"}, "records": scan,
             "records, by text": {**scan, "text": "absent"}, "records, by field": {**scan, "field": "city=Paris"},
             "reset-preview": {"id": "wide", "to": "earliest"}, "reset": {"id": "wide", "plan": offsets, "previous": offsets},
             "produce-schemas": {"topic": "written"}, "produce": {"topic": "written", "value": {"text": "v"}}}

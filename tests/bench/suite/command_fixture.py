@@ -8,7 +8,7 @@ import subprocess
 import kafka_wire
 from connect_status import status, status_topic
 from console import commit, create_topics, tell
-from penstock import BIN, Broker, free_port, wait_until
+from penstock import BIN, Broker, checked, free_port, wait_until
 
 TOPICS = 100
 PARTITIONS = 3
@@ -27,7 +27,7 @@ class Fixture:
 
     def __init__(self, stack: contextlib.ExitStack, directory: pathlib.Path, scale: int) -> None:
         self.stack, self.directory, self.scale = stack, directory, scale
-        directory.mkdir()
+        (directory / "bucket").mkdir(parents=True)
         self.source = self.start_broker("source", {
             "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
             "penstock.object.store.directory": directory / "bucket", "penstock.object.store.prefix": "bench"})
@@ -49,8 +49,8 @@ class Fixture:
         return broker
 
     def shell(self, script: str) -> str:
-        return subprocess.run(["bash", "-ec", script], env=self.environment, cwd=self.directory, check=True, text=True,
-                              stdout=subprocess.PIPE, timeout=SECONDS).stdout
+        return checked(subprocess.run(["bash", "-ec", script], env=self.environment, cwd=self.directory, check=False, text=True,
+                                      capture_output=True, timeout=SECONDS)).stdout
 
     def add_records(self) -> None:
         create_topics(self.source, [*self.topics, "orders", "written"], PARTITIONS)

@@ -185,10 +185,10 @@ TEST(ConsoleReassignments, SumUpWhatRemainsAndNameADownDestination) {
   std::vector<view::Partition>& partitions = cluster.topics[0].partitions;
   partitions.push_back(
       {.leader = 1, .replicas = {2, 1}, .in_sync = {1}, .adding = {2}, .replica_bytes = {{1, 100}, {2, 30}}});
-  EXPECT_EQ(
-      console::reassignments_json(cluster),
-      json::parse(
-          R"({"count": 1, "bytes": 100, "remainingBytes": 70, "blocked": null, "copies": {"t-0:2": 70}})"));
+  EXPECT_EQ(console::reassignments_json(cluster),
+            json::parse(
+                R"({"count": 1, "topics": ["t"], "topicCount": 1, "bytes": 100, "remainingBytes": 70,
+                            "blocked": null, "copies": {"t-0:2": 70}})"));
   partitions.push_back({.index = 1, .leader = 1, .replicas = {3, 1}, .in_sync = {1}, .adding = {3}});
   const json summary = console::reassignments_json(cluster);
   EXPECT_EQ(summary["blocked"], "Partition t-1 is being copied to broker 3, which is down.");

@@ -38,8 +38,10 @@ std::optional<Problem> topic_problem_of(const base::Error& error) {
       return Problem{"TopicNotFound", "the source has no such topic"};
     case base::Errc::kAlreadyExists:
       return Problem{"TopicExists", error.what()};
+    case base::Errc::kInternal:
     case base::Errc::kInvalidArgument:
     case base::Errc::kLimitExceeded:
+    case base::Errc::kUnsupported:
       return Problem{"TopicRejected", error.what()};
     default:
       return std::nullopt;

@@ -85,10 +85,12 @@ aio::Task<base::Result<mirror::Comparison>> compare_topic(kafka::AdminClient& so
 // check.
 mirror::MirrorState with_selected_topics(const view::Cluster& source, const MirrorStatus& status) {
   mirror::MirrorState state = status.state;
-  for (const view::Topic& topic : source.topics) {
-    if (status.spec && status.spec->selects(topic.name) && !state.topics.contains(topic.name))
-      state.topics[topic.name].phase = mirror::kNotMirrored;
-  }
+  const auto add = [&](const std::string& name) {
+    if (status.spec && status.spec->selects(name) && !state.topics.contains(name))
+      state.topics[name].phase = mirror::kNotMirrored;
+  };
+  for (const view::Topic& topic : source.topics) add(topic.name);
+  for (const auto& [name, error] : source.refused) add(name);
   return state;
 }
 

@@ -7,8 +7,8 @@
 #include "cli/consumer/batch_reader.h"
 #include "cli/framework/interrupt.h"
 #include "cli/records/last_records.h"
-#include "kafka/client/by_name.h"
 #include "kafka/client/once.h"
+#include "kafka/messages/fetch_request.h"
 
 namespace penstock::cli {
 
@@ -74,6 +74,8 @@ Task<Result<>> RangeConsumer::run() {
   co_await gate.close();
   CO_TRY(sink_.flush());
   if (!done && done.error().code() != Errc::kShuttingDown) co_return done;
+  if (!has_positions_ && !is_interrupted() && sink_.wants_records())
+    co_return fail(Errc::kTimedOut, "Timed out looking for the first records to read");
   if (!range_.exits_at_end) co_return Result<>();
   if (!is_complete && (is_interrupted() || sink_.wants_records()))
     co_return fail(Errc::kUnavailable, "Stopped before the end, because of an interrupt or --timeout-ms");
@@ -85,8 +87,12 @@ Task<Result<>> RangeConsumer::run() {
 // Stopping the client ends every request at once, even one to a broker that hangs.
 Task<> RangeConsumer::stop_when_finished() {
   aio::Reactor& reactor = environment_.reactor;
-  while (!is_over() && (!timeout_ || reactor.now() - last_progress_ < *timeout_))
-    co_await watch_wakeup_.wait_until(reactor.now() + kRangeTick);
+  const auto has_timed_out = [&] {
+    // A slow login or lookup does not show that there are no records.
+    return timeout_ && reactor.now() - last_progress_ >=
+                           (has_positions_ ? *timeout_ : std::max(*timeout_, kRangeLookupTimeout));
+  };
+  while (!is_over() && !has_timed_out()) co_await watch_wakeup_.wait_until(reactor.now() + kRangeTick);
   is_stopped_ = true;
   wakeup_.notify();
   co_await admin_.stop();
@@ -111,6 +117,8 @@ Task<Result<>> RangeConsumer::read_range() {
   if (!range_.exits_at_end) {
     for (OffsetRange& one : *ranges) one.end = OffsetRange::kNoEnd;
   }
+  has_positions_ = true;
+  last_progress_ = environment_.reactor.now();
   co_return co_await read(std::move(*ranges), sink_);
 }
 
@@ -124,16 +132,24 @@ Task<Result<RangeConsumer::Ranges>> RangeConsumer::find_ranges() {
   }
   topic_ = *cluster.topic(settings_.topic);
   Ranges ranges;
+  postponed_.clear();
   for (const view::Partition& one : topic_.partitions) {
     if (range_.partition.value_or(one.index) != one.index) continue;
-    if (!one.leader)
-      co_return fail(Errc::kUnavailable,
-                     fmt::format("Partition {}-{} has no leader", topic_.name, one.index));
-    ranges.push_back({one.index});
+    if (one.leader) ranges.push_back({one.index});
+    if (!one.leader) postponed_.insert(one.index);
+  }
+  if (!postponed_.empty()) {
+    const std::string why = fmt::format("Partition {}-{} has no leader", topic_.name, *postponed_.begin());
+    if (ranges.empty() || !range_.waits_for_topic) co_return fail(Errc::kUnavailable, why);
+    environment_.warn(why);
   }
   if (ranges.empty())
     co_return fail(Errc::kNotFound,
                    fmt::format("Partition {}-{} does not exist", topic_.name, range_.partition.value_or(0)));
+  co_return co_await with_bounds(std::move(ranges));
+}
+
+Task<Result<RangeConsumer::Ranges>> RangeConsumer::with_bounds(Ranges ranges) {
   // The ends are read first, so that a record that arrives between two lookups is not skipped.
   CO_TRY(co_await set_bounds(kafka::kLatestTimestamp, &OffsetRange::end, ranges));
   if (range_.until_ms) CO_TRY(co_await set_bounds(*range_.until_ms, &OffsetRange::end, ranges));
@@ -169,12 +185,15 @@ Task<Result<>> RangeConsumer::set_bounds(std::int64_t timestamp, std::int64_t Of
 Task<Result<>> RangeConsumer::read(Ranges ranges, consumer::RecordSink& sink) {
   aio::Reactor& reactor = environment_.reactor;
   const bool adds_partitions = !range_.partition && ranges.front().end == OffsetRange::kNoEnd;
+  // An endless read from the start of a log asks for nothing but the oldest remaining record.
+  const bool reports_deletion = range_.exits_at_end || range_.start_offset || range_.since_ms ||
+                                range_.last_count || range_.starts_at_end;
   for (const OffsetRange& one : ranges) {
     if (one.start >= one.end) continue;
     lanes_[one.partition] = {one.start, one.end, topic_.partition(one.partition)->leader.value_or(-1), false,
-                             range_.start_offset.has_value()};
+                             reports_deletion};
   }
-  next_refresh_ = reactor.now() + kRangeRefreshInterval;
+  next_refresh_ = reactor.now() + (postponed_.empty() ? kRangeRefreshInterval : kRangeTick);
   aio::Gate gate;
   while (!lanes_.empty() && !is_over()) {
     if (reactor.now() >= next_refresh_) {
@@ -204,12 +223,25 @@ Task<Result<>> RangeConsumer::refresh_leaders(bool adds_partitions) {
   next_refresh_ = environment_.reactor.now() + 5 * kRangeTick;
   if (!topic) co_return fail(is_gone ? Errc::kUnavailable : topic.error().code(), topic.error().what());
   topic_ = std::move(*topic);
+  Ranges returned;
   for (const view::Partition& one : topic_.partitions) {
-    if (adds_partitions) lanes_.try_emplace(one.index);
+    if (postponed_.contains(one.index)) {
+      if (one.leader) returned.push_back({one.index});
+    } else if (adds_partitions) {
+      lanes_.try_emplace(one.index);
+    }
     if (const auto lane = lanes_.find(one.index); lane != lanes_.end())
       lane->second.broker = one.leader.value_or(-1);
   }
-  if (std::ranges::none_of(lanes_, [](const auto& entry) { return entry.second.broker < 0; }))
+  if (!returned.empty()) {
+    CO_TRY_ASSIGN(returned, co_await with_bounds(std::move(returned)));
+  }
+  for (const OffsetRange& one : returned) {
+    lanes_[one.partition].position = one.start;
+    postponed_.erase(one.partition);
+  }
+  if (postponed_.empty() &&
+      std::ranges::none_of(lanes_, [](const auto& entry) { return entry.second.broker < 0; }))
     next_refresh_ = environment_.reactor.now() + kRangeRefreshInterval;
   co_return Result<>();
 }
@@ -240,14 +272,15 @@ Task<> RangeConsumer::read_from_broker(std::int32_t broker, consumer::RecordSink
 
 Task<Result<>> RangeConsumer::fetch(std::int32_t broker, std::vector<std::int32_t> partitions,
                                     consumer::RecordSink& sink) {
-  kafka::Once<kafka::ByName<kafka::FetchRequest>> request;
+  kafka::Once<kafka::FetchRequest> request;
   request.patience = environment_.client.request_timeout + base::milliseconds(settings_.fetch_wait_ms);
   request.max_wait_ms = settings_.fetch_wait_ms;
   request.min_bytes = settings_.fetch_bytes_min;
   request.max_bytes = settings_.fetch_bytes_max;
   request.isolation_level = settings_.is_read_committed ? 1 : 0;
   request.rack_id = settings_.rack.value_or("");
-  request.topics.emplace_back().topic = topic_.name;
+  // The ID keeps out the records of a new topic with the same name. Older brokers receive the name.
+  request.topics.push_back({.topic = topic_.name, .topic_id = topic_.id});
   for (const std::int32_t partition : partitions) {
     auto& wanted = request.topics.front().partitions.emplace_back();
     wanted.partition = partition;
@@ -291,7 +324,7 @@ Task<Result<>> RangeConsumer::take(kafka::FetchResponse::PartitionData data, con
                           std::move(batches.aborted), settings_, sink);
   CO_TRY(sink.flush());
   if (std::exchange(lane.position, result.position.offset) != result.position.offset) {
-    lane.has_started = true;
+    lane.reports_deletion = true;
     last_progress_ = environment_.reactor.now();
   }
   co_return result.error ? fail(*result.error) : Result<>();
@@ -315,7 +348,7 @@ Task<Result<>> RangeConsumer::reset_position(std::int32_t partition) {
         fmt::format("Partition {} ends at offset {}, before offset {}", name, nearest, lane.position);
     if (range_.exits_at_end) co_return fail(Errc::kOutOfRange, why);
     environment_.warn(why + ". Continuing at its end.");
-  } else if (lane.has_started) {
+  } else if (lane.reports_deletion) {
     lost_offsets_ += std::min(nearest, lane.end) - lane.position;
     environment_.warn(fmt::format("Offsets {} to {} of {} were deleted. Continuing at offset {}.",
                                   lane.position, nearest - 1, name, nearest));

@@ -37,13 +37,14 @@ class RangeConsumer {
     std::int64_t end = OffsetRange::kNoEnd;
     std::int32_t broker = -1;
     bool is_fetching = false;
-    bool has_started = false;  // The position is the result of a fetch, or was requested by its number.
+    bool reports_deletion = false;
   };
   using Ranges = std::vector<OffsetRange>;
 
   aio::Task<> stop_when_finished();
   aio::Task<base::Result<>> read_range();
   aio::Task<base::Result<Ranges>> find_ranges();
+  aio::Task<base::Result<Ranges>> with_bounds(Ranges ranges);
   aio::Task<base::Result<>> set_bounds(std::int64_t timestamp, std::int64_t OffsetRange::* bound,
                                        Ranges& ranges);
   aio::Task<base::Result<>> read(Ranges ranges, consumer::RecordSink& sink);
@@ -66,11 +67,13 @@ class RangeConsumer {
   consumer::Wakeup wakeup_, watch_wakeup_;
   view::Topic topic_;
   std::map<std::int32_t, Lane> lanes_;  // These partitions have not reached their end.
+  std::set<std::int32_t> postponed_;    // An endless read starts these when they have a leader.
   std::set<std::int32_t> busy_brokers_;
   base::MonoTime last_progress_;
   base::MonoTime next_refresh_{};
   std::int64_t lost_offsets_ = 0;
   std::optional<base::Error> failure_;
+  bool has_positions_ = false;
   bool is_stopped_ = false;
 };
 

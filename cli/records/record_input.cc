@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "base/text_decoding.h"
 #include "cli/client/client_config.h"
+#include "cli/client/kafka_tool.h"
 #include "cli/client/tool_rules.h"
 #include "cli/framework/interrupt.h"
 #include "cli/framework/output.h"
@@ -95,7 +96,11 @@ Result<> RecordInput::for_each_line(RecordProducer& producer, const LineVisitor&
   // JSON may be much longer than the record that it becomes.
   LineSplitter lines(is_json() ? decode::kDecodedBytesMax : producer.record_bytes_max());
   std::int64_t number = 0;
-  for (bool is_end = false; !is_end && !is_interrupted();) {
+  for (bool is_end = false; !is_end;) {
+    // Ctrl-C is the usual way to stop typing, and Kafka's tool does not report it.
+    if (is_interrupted() && (::isatty(STDIN_FILENO) == 1 || (is_kafka_tool_mode() && !is_json()))) break;
+    if (is_interrupted())
+      return base::fail(base::Errc::kCancelled, "Interrupted before the end of the input");
     if (prompts) {
       print_out(">");
       (void)flush_output();

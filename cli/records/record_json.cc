@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 
 #include <fmt/format.h>
 
@@ -10,6 +9,7 @@
 #include "base/json_string.h"
 #include "base/text_decoding.h"
 #include "cli/decode/json_document.h"
+#include "cli/decode/json_scalars.h"
 #include "cli/framework/refuse.h"
 
 namespace penstock::cli {
@@ -97,10 +97,7 @@ base::Result<std::optional<Number>> read_integer_field(const JsonValue& object, 
                                                        Number least) {
   const JsonValue* field = object.find(name);
   if (field == nullptr || field->is_null()) return std::nullopt;
-  Number number = 0;
-  const char* end = field->text.data() + field->text.size();
-  const auto parsed = std::from_chars(field->text.data(), end, number);
-  if (field->is_number() && parsed.ec == std::errc() && parsed.ptr == end && number >= least) return number;
+  if (const auto number = decode::integer_of<Number>(*field); number && *number >= least) return *number;
   return refuse(fmt::format("{} must be an integer of at least {}", name, least));
 }
 

@@ -26,7 +26,12 @@ base::Errc kind_of(ErrorCode code) {
     case kInvalidConfig:
     case kInvalidRequest:
     case kPolicyViolation:
+    case kDuplicateResource:
+    case kUnacceptableCredential:
+    case kUnsupportedSaslMechanism:
       return base::Errc::kInvalidArgument;
+    case kUnknownServerError:
+      return base::Errc::kInternal;
     case kOffsetOutOfRange:
     case kInvalidReplicationFactor:
       return base::Errc::kOutOfRange;

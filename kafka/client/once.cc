@@ -41,7 +41,7 @@ PENSTOCK_ONCE(DescribeGroupsRequest);
 PENSTOCK_ONCE(DescribeLogDirsRequest);
 PENSTOCK_ONCE(DescribeQuorumRequest);
 PENSTOCK_ONCE(DescribeShareGroupOffsetsRequest);
-PENSTOCK_ONCE(ByName<FetchRequest>);
+PENSTOCK_ONCE(FetchRequest);
 PENSTOCK_ONCE(ListGroupsRequest);
 PENSTOCK_ONCE(ListOffsetsRequest);
 PENSTOCK_ONCE(ListPartitionReassignmentsRequest);

@@ -6,7 +6,7 @@ import pathlib
 import subprocess
 
 import kafka_wire
-from connect_status import status, status_topic
+from connect_status import TRACE, status, status_topic
 from console import commit, create_topics, tell
 from penstock import BIN, Broker, checked, free_port, wait_until
 
@@ -60,7 +60,7 @@ class Fixture:
         self.shell("penstock produce orders < orders.txt; penstock consume orders --exit-at-end -o json > orders.jsonl")
         partitions = [{"Index": index, "Records": kafka_wire.batch()} for index in range(TOPICS * self.scale)]
         tell(self.source, "Produce", 7, Acks=-1, TimeoutMs=60000, TopicData=[{"Name": "wide", "PartitionData": partitions}])
-        status_topic(self.source, "connect-status", *((f"status-connector-c{number}", status("RUNNING")) for number in range(RESOURCES * self.scale)))
+        status_topic(self.source, "connect-status", *((f"status-connector-c{number}", status("FAILED", TRACE)) for number in range(RESOURCES * self.scale)))
 
     def add_groups_and_users(self) -> None:
         for number in range(GROUPS * self.scale):

@@ -107,6 +107,36 @@ class ConsumeRangeTest(unittest.TestCase):
         self.assertLess(len(numbers), count - 1, "the deletion overtook the consumer")
         self.assertEqual((consumer.returncode, numbers[-10:]), (1, list(range(count - 10, count))))
 
+    def read_while(self, topic, change):
+        """Calls `change` while the output is blocked in the first of two partitions, before the second is fetched."""
+        create_topics(self.broker, [topic], 2)
+        self.produce(topic, ({"value": "old" * 1000, "partition": number % 2} for number in range(200)))
+        command = self.command(topic, "--exit-at-end", "--command-property", "fetch.max.bytes=1000")
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as consumer:
+            consumer.stdout.readline()
+            change([BIN / "penstock", "topics"], [topic, "--bootstrap-server", self.broker.bootstrap])
+            output, errors = consumer.stdout.read(), consumer.stderr.read()
+        self.assertEqual(consumer.returncode, 1, errors)
+        return output, errors
+
+    def test_deleted_records_count_also_in_a_partition_that_was_not_fetched_yet(self):
+        _, errors = self.read_while("emptied", lambda topics, names: run([*topics, "empty", *names]))
+        self.assertIn("Offsets 0 to 99 of emptied-1 were deleted", errors)
+
+    def test_a_topic_that_is_recreated_during_a_read_is_not_continued(self):
+        def recreate(topics, names):
+            run([*topics, "delete", *names])
+            create_topics(self.broker, ["recreated"], 2)
+            self.produce("recreated", ({"value": "new", "partition": number % 2} for number in range(200)))
+        output, errors = self.read_while("recreated", recreate)
+        self.assertNotIn("new", output)
+        self.assertIn("was deleted while it was being read", errors)
+
+    def test_the_timeout_starts_after_the_lookups(self):
+        self.assertEqual(len(run(self.command("timed", "--last", 3, "--timeout-ms", 1000)).stdout.split()), 3)
+        done = run([BIN / "penstock", "consume", "t", "--bootstrap-server", "127.0.0.1:1", "--timeout-ms", "1"], check=False)
+        self.assertEqual(done.returncode, 1, done.stderr)
+
     def test_what_cannot_be_read_is_an_error(self):
         for topic, options, message in (("absent", ("--last", 1), "topic absent: unknown topic"),
                                         ("timed", ("--last", 1, "--partition", 3), "does not exist"),

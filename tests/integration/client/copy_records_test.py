@@ -11,7 +11,7 @@ import unittest
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import libraries
 from console import create_topics
-from penstock import BIN, Broker
+from penstock import BIN, Broker, wait_until
 
 sys.path.insert(0, str(libraries.of_python("confluent-kafka")))
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
@@ -105,6 +105,16 @@ class CopyRecordsTest(unittest.TestCase):
                 done = self.shell("cat > bad.jsonl; penstock produce checked -i json < bad.jsonl", f'{{"value": "good"}}\n{line}\n', status=1)
                 self.assertRegex(done.stderr, f"line 2: .*{why}")
         self.assertEqual(self.read("checked"), [])
+
+    def test_an_interrupted_copy_fails(self):
+        create_topics(self.broker, ["cut"], PARTITIONS)
+        command = [BIN / "penstock", "produce", "cut", "-i", "json", "--bootstrap-server", self.broker.bootstrap]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as producer:
+            print('{"value": "v", "timestamp": 5.0}', file=producer.stdin, flush=True)
+            wait_until(lambda: self.read("cut"), 60, "the first record is written")
+            producer.terminate()
+            self.assertEqual(producer.wait(60), 1)
+            self.assertIn("Records written before the command stopped: 1", producer.stderr.read())
 
     def test_options_set_the_key_the_headers_and_the_partition(self):
         create_topics(self.broker, ["set"], PARTITIONS)

@@ -285,6 +285,9 @@ class ThreeBrokers(Verbs):
         self.addCleanup(nodes.kill)
         self.bootstrap = nodes.start().nodes[1].bootstrap
         self.fill("spread", 30, "-p", 3, "-r", 3)
+        self.do("topics", "--create", "--topic", "apart", "--replica-assignment", "1,2")
+        for partition in (0, 1):
+            self.do("produce", "apart", "--partition", partition, text=f"{partition}\n")
         self.assertEqual([(row[0], row[3], row[4]) for row in self.rows("brokers")[1:]],
                          [("1", "up", "leader"), ("2", "up", "observer"), ("3", "up", "observer")])
         self.assertEqual(self.rows("topics", "list", "--unhealthy")[1:], [])
@@ -302,6 +305,14 @@ class ThreeBrokers(Verbs):
         penstock.wait_until(lambda: self.rows("brokers")[3][3] == "down", 60, "broker 3 is down")
         penstock.wait_until(lambda: [(t["name"], t["health"], t["records"]) for t in self.json("topics", "list", "--unhealthy")["topics"]]
                             == [("spread", "under-replicated", 30)], 30, "the others lead")
+
+        # A reader without an end does not wait for a partition that has no leader, and reads it when it returns.
+        nodes.nodes[2].stop()
+        self.do("consume", "apart", "--exit-at-end", status=1)
+        reader = self.start("consume", "apart", "--from-beginning", stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        self.assertEqual(reader.stdout.readline(), "0\n")
+        nodes.nodes[2].start()
+        self.assertEqual(reader.stdout.readline(), "1\n")
 
 
 if __name__ == "__main__":

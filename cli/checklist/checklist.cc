@@ -261,7 +261,8 @@ struct ChecklistItem {
 
 // A unit test compares this list with the table in docs/operations/production.md.
 constexpr ChecklistItem kChecklistItems[] = {
-    {"ready", ready_item, "Let the operator apply the spec, and wait until the cluster is Ready."},
+    {"ready", ready_item,
+     "Wait until the cluster is Ready. If that does not happen, run the doctor without --production."},
     {"brokers", brokers_item, "Run at least three brokers, and a quorum of at least three controllers."},
     {"replication", replication_item,
      "Set replicationFactor: 3 and minInSyncReplicas: 2 in spec.topicDefaults."},

@@ -48,9 +48,11 @@ std::string error_text(const base::Error& error) {
   if (error.code() == Errc::kPermissionDenied && !detour_login().empty()) {
     text += "Add ACLs to the KafkaUser, or name another one with --kafka-user.\n";
   } else if (error.code() == Errc::kPermissionDenied) {
-    text += fmt::format(
-        "Pass credentials with --command-config FILE. An administrator can check a user's ACLs with {}.\n",
-        command_line("users describe USER"));
+    text += fmt::format("{}An administrator can check a user's ACLs with {}.\n",
+                        connection_option_words.contains("--command-config")
+                            ? ""
+                            : "Pass credentials with --command-config FILE. ",
+                        command_line("users describe USER"));
   } else if (error.code() == Errc::kTimedOut) {
     text += fmt::format(
         "Increase the timeout with --timeout SECONDS, or run {} to check for unavailable brokers.\n",

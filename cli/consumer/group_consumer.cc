@@ -80,12 +80,16 @@ aio::Task<base::Result<>> GroupConsumer::look_up(Requested requested) {
     partition->needs_reset = position.offset < 0;
     if (position.offset >= 0) partition->position = position;
   }
-  PartitionSet invalid;
+  PartitionSet invalid, lost;
   for (const auto& [key, assignment] : requested) {
     if (const Partition* partition = find(requested, key); partition != nullptr && partition->needs_reset)
-      invalid.insert(key);
+      (partition->has_lost_position && settings_.continues_at_log_start ? lost : invalid).insert(key);
   }
-  CO_TRY_ASSIGN(const Positions reset, co_await find_reset_offsets(session_, settings_, std::move(invalid)));
+  Settings from_start = settings_;
+  from_start.offset_reset = OffsetReset::kEarliest;
+  CO_TRY_ASSIGN(Positions reset, co_await find_reset_offsets(session_, from_start, std::move(lost)));
+  CO_TRY_ASSIGN(Positions others, co_await find_reset_offsets(session_, settings_, std::move(invalid)));
+  reset.merge(others);
   for (const auto& [key, position] : reset) {
     Partition* partition = find(requested, key);
     if (partition == nullptr || position.offset < 0) continue;
@@ -180,7 +184,11 @@ void GroupConsumer::handle_fetch_error(const PartitionKey& key, Partition& parti
   const bool is_from_follower = std::exchange(partition.read_replica, std::nullopt).has_value();
   if (code == ErrorCode::kOffsetOutOfRange) {
     partition.needs_reset = !is_from_follower;
-    if (partition.needs_reset) partition.position.reset();
+    if (!partition.needs_reset || !partition.position) return;
+    session_.environment().warn(fmt::format("Offset {} of {} is not in the log, so the position is reset.",
+                                            partition.position->offset, session_.metadata().describe(key)));
+    partition.position.reset();
+    partition.has_lost_position = true;
     return;
   }
   partition.not_before = session_.now() + session_.environment().client.backoff_min;

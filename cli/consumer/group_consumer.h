@@ -35,6 +35,7 @@ class GroupConsumer {
         0;  // This tells the responses about an earlier assignment of the partition apart.
     std::optional<Position> position{};
     bool needs_reset = false;
+    bool has_lost_position = false;
     bool is_fetching = false;  // A fetch is in flight, or its response is not written yet.
     std::optional<std::int32_t> read_replica{};
     base::MonoTime not_before{};

@@ -42,6 +42,7 @@ struct Settings {
   base::Duration commit_interval = base::seconds(5);
   OffsetReset offset_reset = OffsetReset::kLatest;
   std::int64_t offset_reset_duration_ms = 0;
+  bool continues_at_log_start = false;  // For an offset outside the log, this replaces offset_reset.
 
   // These apply to share groups.
   AcknowledgeType acknowledge_type = AcknowledgeType::kAccept;

@@ -171,7 +171,7 @@ class UpRun {
   Result<int> start_and_supervise(const HomeLock& lock) {
     say(fmt::format("Starting the cluster in {} ...", home_.path()));
     if (plan_.is_reused) say(fmt::format("Using the manifests of the last start, {}.", plan_.manifests));
-    Supervisor supervisor(home_, program_directory_, plan_.manifests);
+    Supervisor supervisor(home_, program_directory_, plan_.manifests, plan_.port);
     is_start_recorded_ = false;
     const Result<LocalSnapshot> snapshot = wait_until_ready([&] { return supervisor.advance_startup(); });
     LogFollower runtime_log(home_.log(kRuntimeProgram));

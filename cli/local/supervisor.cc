@@ -32,10 +32,11 @@ constexpr std::chrono::seconds kRotationInterval{5};
 
 }  // namespace
 
-Supervisor::Supervisor(LocalHome home, std::string program_directory, std::string manifests)
+Supervisor::Supervisor(LocalHome home, std::string program_directory, std::string manifests, int port)
     : home_(std::move(home)),
       program_directory_(std::move(program_directory)),
       manifests_(std::move(manifests)),
+      port_(port),
       runtime_{kRuntimeProgram},
       operator_{kOperatorProgram},
       console_{kConsoleProgram} {}
@@ -43,6 +44,8 @@ Supervisor::Supervisor(LocalHome home, std::string program_directory, std::strin
 std::vector<std::string> Supervisor::arguments_for(const Program& program) const {
   if (&program == &runtime_) {
     std::vector<std::string> arguments = {"--home", home_.path(), "--manifests", manifests_};
+    // The brokers' other ports are fixed, so two clusters need different addresses too.
+    if (port_ != 0) arguments.insert(arguments.begin(), {"--network", std::to_string(port_)});
     if (is_checkout_manifest(manifests_)) arguments.insert(arguments.begin(), "--default-storage");
     return arguments;
   }

@@ -18,7 +18,7 @@ namespace penstock::cli {
 
 class Supervisor {
  public:
-  Supervisor(LocalHome home, std::string program_directory, std::string manifests);
+  Supervisor(LocalHome home, std::string program_directory, std::string manifests, int port);
 
   // Starts whichever of the runtime and the operator is not running yet, and never restarts one. Call it
   // repeatedly during startup, because the operator must wait for the runtime's kubeconfig.
@@ -51,6 +51,7 @@ class Supervisor {
   const LocalHome home_;
   const std::string program_directory_;
   const std::string manifests_;
+  const int port_;  // This is 0 without --port.
   Program runtime_;
   Program operator_;
   Program console_;

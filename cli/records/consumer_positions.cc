@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/client/kafka_tool.h"
 #include "cli/records/offset_lookup.h"
 
 namespace penstock::cli {
@@ -86,6 +87,9 @@ Result<> ConsumerPositions::configure(RdKafkaConfig& config) {
   TRY(config.set("enable.auto.commit", commits_ ? "true" : "false"));
   TRY(config.set("enable.auto.offset.store", "false"));
   TRY(config.set("enable.partition.eof", commits_ ? "true" : "false"));
+  // set_start_offsets() starts a new group at the end, so this applies to an offset that has been deleted.
+  if (commits_ && !is_kafka_tool_mode() && !request_.consumer_properties.contains("auto.offset.reset"))
+    TRY(config.set("auto.offset.reset", "earliest"));
   rd_kafka_conf_set_opaque(config.raw(), this);
   rd_kafka_conf_set_offset_commit_cb(config.raw(), report_failed_commits);
   // Without a rebalance callback, a cooperative consumer of librdkafka 2.0 does not leave its group when it

@@ -5,6 +5,7 @@
 
 #include "base/config_text.h"
 #include "cli/client/client_config.h"
+#include "cli/client/kafka_tool.h"
 #include "cli/client/rdkafka_handle.h"
 #include "cli/client/session.h"
 #include "cli/client/socket_session.h"
@@ -60,6 +61,7 @@ void read_group_protocol_settings(const base::Properties& properties, consumer::
   settings.is_read_committed = property_or(properties, "isolation.level", "") == "read_committed";
   settings.is_record_limit = property_or(properties, "share.acquire.mode", "") == "record_limit";
   const std::string reset = property_or(properties, "auto.offset.reset", "");
+  settings.continues_at_log_start = reset.empty() && !is_kafka_tool_mode();
   if (reset == "earliest") settings.offset_reset = OffsetReset::kEarliest;
   if (reset == "none") settings.offset_reset = OffsetReset::kNone;
   if (const auto duration_ms = offset_reset_duration_ms(properties)) {

@@ -16,6 +16,7 @@ namespace penstock::cli {
 namespace {
 
 constexpr std::size_t kProducedBytesMax = 1 << 20;  // This is Java's max.request.size.
+constexpr const char* kNoSuchPartition = "the topic has too few partitions for this record's partition";
 constexpr const char* kSendInterrupted = "interrupted before a broker acknowledged the record";
 
 void* data_or_null(const std::optional<std::string>& bytes) {
@@ -80,7 +81,10 @@ void RecordProducer::on_delivery(rd_kafka_t*, const rd_kafka_message_t* message,
       is_interrupted() ? kSendInterrupted : "the producer has stopped because of the error above";
   self.report_failure(std::bit_cast<std::intptr_t>(message->_private), size(message->key, message->key_len),
                       size(message->payload, message->len),
-                      is_stopped ? why_stopped : rd_kafka_err2str(message->err));
+                      is_stopped ? why_stopped
+                      : message->err == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION
+                          ? kNoSuchPartition
+                          : rd_kafka_err2str(message->err));
 }
 
 void RecordProducer::report_failure(std::int64_t line, std::optional<std::size_t> key_bytes,
@@ -131,7 +135,10 @@ base::Result<> RecordProducer::enqueue(const InputRecord& record, std::int64_t l
     if (!error) return {};
     if (headers != nullptr) rd_kafka_headers_destroy(headers);
     if (rd_kafka_error_code(error.get()) != RD_KAFKA_RESP_ERR__QUEUE_FULL)
-      return base::fail(base::Errc::kInvalidArgument, rd_kafka_error_string(error.get()));
+      return base::fail(base::Errc::kInvalidArgument,
+                        rd_kafka_error_code(error.get()) == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION
+                            ? kNoSuchPartition
+                            : rd_kafka_error_string(error.get()));
     if (rd_kafka_outq_len(handle_.get()) == 0)
       return base::fail(base::Errc::kLimitExceeded, "the record is larger than buffer.memory");
     const auto now = std::chrono::steady_clock::now();

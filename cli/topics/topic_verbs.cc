@@ -209,6 +209,14 @@ Task<Result<view::Cluster>> read_deletable_topics(Asked asked, bool with_offsets
 
 Task<Result<Answer>> empty_topics(Asked asked) {
   CO_TRY_ASSIGN(const view::Cluster cluster, co_await read_deletable_topics(asked, true));
+  // The brokers decide, but this keeps a refusal of one topic from following the emptying of another.
+  const view::ConfigQuery policies{.names = asked.options.positional(), .keys = {"cleanup.policy"}};
+  for (const view::Configs& one : co_await view::read_configs(asked.admin, policies)) {
+    if (!one.error && !one.text("cleanup.policy").contains("delete"))
+      co_return fail(
+          Errc::kInvalidArgument,
+          fmt::format("nothing was deleted, because the cleanup.policy of topic {} lacks delete", one.name));
+  }
   // The offsets are fixed first, so that a retry deletes no record that arrives later.
   view::Offsets ends;
   for (const view::Topic& topic : cluster.topics) {

@@ -14,7 +14,10 @@ namespace penstock::local {
 
 class AddressBook {
  public:
-  AddressBook(base::Disk& disk, std::string path) : disk_(disk), path_(std::move(path)) {}
+  // An empty book starts at 127.X.Y.2, where X and Y are the bytes of `network`. Others continue in their own
+  // network, because the metadata quorum stores its voters' addresses.
+  AddressBook(base::Disk& disk, std::string path, std::uint16_t network = 0)
+      : disk_(disk), path_(std::move(path)), network_(network) {}
 
   base::Result<> load();
   // The address of a pod, now or later made. ERRORS: kLimitExceeded, kIo.
@@ -29,6 +32,7 @@ class AddressBook {
 
   base::Disk& disk_;
   const std::string path_;
+  int network_;
   std::map<std::string, std::string> addresses_;
 };
 

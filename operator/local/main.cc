@@ -31,10 +31,11 @@ constexpr const char* kHelp =
     "penstock-local: a minimal Kubernetes API for one machine. Pods run as processes on 127.0.0.2 and up.\n"
     "\n"
     "  penstock-local [--home DIR] [--port N] [--manifests PATH] [--leave-pods] [--log-level LEVEL]\n"
-    "                 [--default-storage]\n"
+    "                 [--default-storage] [--network N]\n"
     "\n"
     "  --home DIR         Directory for state, volumes and logs (default $PENSTOCK_HOME, or .penstock).\n"
     "  --port N           API port on 127.0.0.1 (default: the port of the last run, or any free port).\n"
+    "  --network N        In a new home, give pods addresses from 127.N/256.N%256.2 up (default 0).\n"
     "  --manifests PATH   File or directory of manifests to apply, and to reapply when they change.\n"
     "  --default-storage  Give the manifests' KafkaClusters DIR/objects as their default object storage.\n"
     "  --leave-pods       Leave pods running on SIGTERM or SIGINT, for the next penstock-local to adopt.\n"
@@ -66,12 +67,13 @@ base::Result<Options> parse(const std::vector<std::string>& arguments) {
       options.runtime.adds_default_storage = true;
     } else if (name == "--home") {
       TRY_ASSIGN(options.runtime.home, reader.take_value());
-    } else if (name == "--port") {
+    } else if (name == "--port" || name == "--network") {
+      std::uint16_t& number = name == "--port" ? options.runtime.port : options.runtime.network;
       TRY_ASSIGN(const std::string value, reader.take_value());
-      const auto [end, error] =
-          std::from_chars(value.data(), value.data() + value.size(), options.runtime.port);
+      const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
       if (error != std::errc() || end != value.data() + value.size())
-        return base::fail(base::Errc::kInvalidArgument, "--port: must be a number from 0 to 65535");
+        return base::fail(base::Errc::kInvalidArgument,
+                          fmt::format("{}: must be a number from 0 to 65535", name));
     } else if (name == "--manifests") {
       TRY_ASSIGN(options.runtime.manifests, reader.take_value());
     } else if (name == "--log-level") {

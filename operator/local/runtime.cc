@@ -61,7 +61,7 @@ struct Runtime::Impl {
         objects(store, kinds, clock, random),
         journal(reactor, disk, store, options.home + "/state"),
         garbage(objects),
-        addresses(disk, options.home + "/state/addresses.json"),
+        addresses(disk, options.home + "/state/addresses.json", options.network),
         transport(reactor),
         api(objects),
         server(reactor, api, store),

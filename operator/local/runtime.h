@@ -19,6 +19,7 @@ struct RuntimeOptions {
   std::string bin_directory;  // Of our programs.
   std::uint16_t port = 0;     // Of the API, on 127.0.0.1; 0 for the one of before, or any.
   std::string manifests;      // A file or directory to keep applied, or empty.
+  std::uint16_t network = 0;  // See AddressBook.
   bool adds_default_storage = false;
 };
 

@@ -39,10 +39,20 @@ void add_monitors(const std::string& listener, const std::string& host,
 aio::Task<> Look::reach(std::vector<kafka::Endpoint> bootstrap) {
   std::vector<Link> links(bootstrap.size());
   facts_.bootstrap.resize(bootstrap.size());
-  Tasks tasks;
-  for (std::size_t i = 0; i < links.size(); ++i)
-    tasks.push_back(connect(bootstrap[i], links[i], facts_.bootstrap[i]));
-  co_await all(std::move(tasks));
+  // A Service may pass a connection to the one broker that hangs.
+  constexpr int kAttempts = 3;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    Tasks tasks;
+    for (std::size_t i = 0; i < links.size(); ++i)
+      tasks.push_back(connect(bootstrap[i], links[i], facts_.bootstrap[i]));
+    co_await all(std::move(tasks));
+    if (std::ranges::any_of(links, [](const Link& link) { return link != nullptr; }) ||
+        std::ranges::count(facts_.bootstrap, Contact::kSilent, &Contact::outcome) == 0)
+      break;
+    for (Contact& contact : facts_.bootstrap) {
+      if (attempt + 1 < kAttempts) contact = {};
+    }
+  }
   for (std::size_t i = 0; i < links.size() && !facts_.is_reached; ++i) {
     if (!links[i]) continue;
     guide_ = links[i];

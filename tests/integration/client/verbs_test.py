@@ -167,7 +167,9 @@ class OneBroker(Verbs):
         self.fill("drafts", 10, "-p", 1)
         self.fill("balances", 3, "-c", "cleanup.policy=compact")
         self.refused("topics", "empty", "drafts", "draft")
-        self.assertIn("cleanup.policy", self.refused("topics", "empty", "balances"))
+        self.assertIn("cleanup.policy", self.refused("topics", "empty", "drafts", "balances"))
+        for protocol in ("classic", "consumer"):
+            self.do("groups", "reset", protocol, "--topic", "drafts", "--to", 4, "--execute")
         self.assertEqual([topic["records"] for topic in self.json("topics", "describe", "balances", "drafts")["topics"]], [3, 10])
         self.assertEqual(self.json("topics", "empty", "drafts")["emptied"], ["drafts"])
         self.do("produce", "drafts", text="new\n")
@@ -176,6 +178,10 @@ class OneBroker(Verbs):
         for done in (self.do(*deleted, "--exit-at-end", status=1), self.do(*deleted, "--max-messages", 1)):
             self.assertEqual(done.stdout, "new\n")
             self.assertIn("Offsets 4 to 9 of drafts-0 were deleted", done.stderr)
+        for protocol in ("classic", "consumer"):
+            done = self.do("consume", "drafts", "--group", protocol, "--command-property", f"group.protocol={protocol}", "--max-messages", 1)
+            self.assertEqual(done.stdout, "new\n")
+            self.assertIn("reset", done.stderr)
 
     def test_a_reset_is_of_whole_topics(self):
         self.fill("wide", 1, "-p", 3)

@@ -113,6 +113,8 @@ class UpTest(unittest.TestCase):
             self.addCleanup(subprocess.run, [self.link, "down"], env=self.environment, capture_output=True, check=True, timeout=180)
             self.assertIn(f"Kafka is at localhost:{port}", self.penstock("up", "--detach", "--port", str(port)))
             self.penstock("produce", "test", "--bootstrap-server", f"localhost:{port}", stdin=name + "\n")
+        self.penstock("down")
+        self.assertIn("Kafka is at localhost:29092", self.penstock("up", "--detach"))
         for name, port in (("first", 19092), ("second", 29092)):
             consumed = self.penstock("consume", "test", "--exit-at-end", "--bootstrap-server", f"localhost:{port}")
             self.assertEqual([word for word in consumed.split() if word in ("first", "second")], [name])

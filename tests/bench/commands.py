@@ -80,7 +80,8 @@ COMMANDS = {
         Command("groups list"),
         Command("groups describe wide"),
         Command("groups reset wide --to earliest --execute"),
-        Command("kafka-consumer-groups --describe --all-groups", java("consumer.group.ConsumerGroupCommand", "--describe --all-groups")),
+        Command("kafka-consumer-groups --describe --all-groups",
+                java("consumer.group.ConsumerGroupCommand", "--describe --all-groups")),
         *map(Command, ("kafka-groups --list", "kafka-share-groups --list", "kafka-streams-groups --list", "users list", "acls --list",
                        "brokers list", "brokers describe 1", "transactions list", "transactions hanging", "doctor", "rebalance --dry-run",
                        "kafka-log-dirs --describe", "kafka-broker-api-versions", "kafka-cluster cluster-id", "kafka-features describe",
@@ -90,7 +91,8 @@ COMMANDS = {
         Command("kafka-get-offsets", java("GetOffsetShell", "")),
     ],
     "backup": [Command(f"backup {verb} --admin-url $ADMIN") for verb in ("list", "describe first")]
-    + [Command("backup create second --admin-url $ADMIN", before="penstock backup delete second --admin-url $ADMIN --yes --ignore-not-found"),
+    + [Command("backup create second --admin-url $ADMIN",
+               before="penstock backup delete second --admin-url $ADMIN --yes --ignore-not-found"),
        Command("backup verify first --store bucket/bench")],
     "mirror": [Command(f"mirror {verb} --bootstrap-server $COPY") for verb in ("list", "status copy", "verify copy")],
     "kubernetes": [*map(Command, ("status", "plan -f cluster.yaml", "apply -f cluster.yaml", "doctor --kafka demo", "doctor --production")),
@@ -106,10 +108,11 @@ def routes(fixture: Fixture) -> dict[str, dict[str, Any]]:
     offsets = "".join(f"wide,{index},0\n" for index in range(len(fixture.topics)))
     return {**{name: {} for name in ("cluster", "pulse", "findings", "groups", "transactions", "topics", "acls", "backups", "connectors")},
             "configs": {"name": "wide"}, "group": {"id": "wide"}, "topic": {"name": "wide"}, "topic-sizes": {"names": fixture.topics[:50]},
-            "offsets": {"topic": "wide", "timestamp": 0}, "connector-trace": {"topic": "connect-status", "connector": "c0"}, "records": scan,
+            "offsets": {"topic": "wide", "timestamp": 0},
+            "connector-trace": {"topic": "connect-status", "connector": "c0"}, "records": scan,
             "records, by text": {**scan, "text": "absent"}, "records, by field": {**scan, "field": "city=Paris"},
             "reset-preview": {"id": "wide", "to": "earliest"}, "reset": {"id": "wide", "plan": offsets, "previous": offsets},
-            "produce-schemas": {"topic": "written"}, "produce": {"topic": "written", "value": {"text": "v"}}}
+            "produce-schemas": {"topic": "written"}, "produce": {"topic": "written", "value": "v"}}
 
 
 def run_command(fixture: Fixture, words: str, before: str) -> Cost:
@@ -175,8 +178,10 @@ def measure(name: str, rival: str, runs: Runs, pairs: int) -> bool:
     for system in interleaved(list(runs), pairs):
         costs[system].append(runs[system]())
     usual, large = (Cost(*map(statistics.median, zip(*costs[size]))) for size in ("usual", "large"))
-    figures = (usual.cpu * 1000, large.cpu * 1000, large.wall * 1000, large.megabytes, large.cpu / usual.cpu, large.megabytes / usual.megabytes)
-    ratios = [str(Ratio.of(*([cost[index] for cost in costs[system]] for system in ("large", "rival")))) if rival else "" for index in (0, 1)]
+    figures = (usual.cpu * 1000, large.cpu * 1000, large.wall * 1000, large.megabytes,
+               large.cpu / usual.cpu, large.megabytes / usual.megabytes)
+    ratios = [str(Ratio.of(*([cost[index] for cost in costs[system]] for system in ("large", "rival")))) if rival else ""
+              for index in (0, 1)]
     print(table_row([name, *map(number, figures), rival, *ratios]), flush=True)
     return max(figures[-2:]) <= GROWTH_MAX
 
@@ -191,8 +196,8 @@ def main() -> None:
         parser.error(f"unknown groups: {', '.join(sorted(unknown))}")
     with tempfile.TemporaryDirectory(prefix="penstock-commands-") as directory, contextlib.ExitStack() as stack:
         usual, large = (Fixture(stack, pathlib.Path(directory) / str(scale), scale) for scale in (1, 10))
-        header = ["Command", "CPU ms", "CPU ms at 10×", "Wall ms at 10×", "MiB at 10×", "CPU growth", "Memory growth", "Beside", "CPU ratio",
-                  "Wall ratio"]
+        header = ["Command", "CPU ms", "CPU ms at 10×", "Wall ms at 10×", "MiB at 10×", "CPU growth", "Memory growth", "Beside",
+                  "CPU ratio", "Wall ratio"]
         print(table_row(header) + "\n" + "|---" * len(header) + "|", flush=True)
         results = [measure(*row, options.pairs) for group in options.groups or groups for row in rows_of(group, usual, large)]
     sys.exit(int(not all(results)))

@@ -34,7 +34,6 @@ def records(count, size=10, **options):
 
 class Ward(unittest.TestCase):
     maxDiff = None
-    asks_console = True
 
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-test-")))
@@ -112,20 +111,24 @@ class Ward(unittest.TestCase):
         self.examined = address[1:], arguments
         return report
 
-    def expect_in_console(self, finding, state):
-        """The console, with the doctor's address and login, must show the same finding, and be green only if the doctor's state is."""
+    def expect_in_console(self, finding, report):
+        """The console, with the doctor's address and login, must show the same finding, or an error if no broker answers."""
         address, arguments = self.examined
         if not address:
             return  # The doctor has read Kubernetes, and the console shows only the operator's conditions of that.
         console = Console(address[0], {}, *(arguments if "--command-config" in arguments else ()), stderr=subprocess.DEVNULL)
         try:
             def shown():
-                status, report = console.call("findings")
-                return status == 200 and any(one["reason"] == finding["reason"] for one in report["findings"])
+                status, found = console.call("findings")
+                return status == 200 and any(one["reason"] == finding["reason"] for one in found["findings"])
+            if report["brokers"] == 0:
+                status, cluster = console.call("cluster")
+                self.assertTrue(status != 200 and cluster["error"], cluster)
+                return
             wait_until(shown, 2 * SECONDS, f"the console shows {finding['reason']}")
             status, cluster = console.call("cluster")
             if status == 200 and cluster["verdict"]["level"] == "healthy":
-                self.assertEqual(cluster["verdict"]["statements"], state)
+                self.assertEqual(cluster["verdict"]["statements"], report["state"])
         finally:
             console.stop()
 
@@ -140,8 +143,7 @@ class Ward(unittest.TestCase):
         for finding in report["findings"]:
             self.assertTrue(finding["evidence"] and finding["remedies"], shown)
         print(f"\n    {first['summary']}: {first['evidence'][0]}", end=" ... ", flush=True)
-        if self.asks_console:
-            self.expect_in_console(first, report["state"])
+        self.expect_in_console(first, report)
         return first
 
     def mend(self, finding, remedy=0, change=("", "")):

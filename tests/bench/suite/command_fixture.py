@@ -19,7 +19,8 @@ SECONDS = 600
 
 
 def order(number: int) -> str:
-    return json.dumps({"id": number, "customer": f"Müller {number % 977}", "city": "Bern", "note": "fragile " * (number % 20)}, ensure_ascii=False)
+    fields = {"id": number, "customer": f"Müller {number % 977}", "city": "Bern", "note": "fragile " * (number % 20)}
+    return json.dumps(fields, ensure_ascii=False)
 
 
 class Fixture:
@@ -60,28 +61,31 @@ class Fixture:
         self.shell("penstock produce orders < orders.txt; penstock consume orders --exit-at-end -o json > orders.jsonl")
         partitions = [{"Index": index, "Records": kafka_wire.batch()} for index in range(TOPICS * self.scale)]
         tell(self.source, "Produce", 7, Acks=-1, TimeoutMs=60000, TopicData=[{"Name": "wide", "PartitionData": partitions}])
-        status_topic(self.source, "connect-status", *((f"status-connector-c{number}", status("FAILED", TRACE)) for number in range(RESOURCES * self.scale)))
+        status_topic(self.source, "connect-status",
+                     *((f"status-connector-c{number}", status("FAILED", TRACE)) for number in range(RESOURCES * self.scale)))
 
     def add_groups_and_users(self) -> None:
         for number in range(GROUPS * self.scale):
             commit(self.source, f"group-{number}", self.topics[number], dict.fromkeys(range(PARTITIONS), 0))
         commit(self.source, "wide", "wide", dict.fromkeys(range(TOPICS * self.scale), 0))
         rule = {"ResourceType": 2, "ResourcePatternType": 3, "Host": "*", "Operation": 3, "PermissionType": 3}
-        tell(self.source, "CreateAcls", 1, Creations=[{**rule, "ResourceName": name, "Principal": f"User:of-{name}"} for name in self.topics])
+        acls = [{**rule, "ResourceName": name, "Principal": f"User:of-{name}"} for name in self.topics]
+        tell(self.source, "CreateAcls", 1, Creations=acls)
 
     def write_manifests(self) -> None:
         def topics(version: str, spec: str) -> str:
-            return "".join(f"---\n{{apiVersion: {version}, kind: KafkaTopic, metadata: {{name: t{number}, labels: {{strimzi.io/cluster: demo}}}}, "
-                           f"spec: {spec}}}\n" for number in range(RESOURCES * self.scale))
-        cluster = ("{apiVersion: penstock.dev/v1alpha1, kind: KafkaCluster, metadata: {name: demo}, spec: {replicas: 1, storage: {size: 1Gi}, "
-                   f"listeners: [{{name: client, port: {free_port()}}}]}}}}\n")
+            return "".join(f"---\n{{apiVersion: {version}, kind: KafkaTopic, spec: {spec}, "
+                           f"metadata: {{name: t{number}, labels: {{strimzi.io/cluster: demo}}}}}}\n"
+                           for number in range(RESOURCES * self.scale))
+        cluster = ("{apiVersion: penstock.dev/v1alpha1, kind: KafkaCluster, metadata: {name: demo}, "
+                   f"spec: {{replicas: 1, storage: {{size: 1Gi}}, listeners: [{{name: client, port: {free_port()}}}]}}}}\n")
         (self.directory / "cluster.yaml").write_text(cluster + topics("penstock.dev/v1alpha1", "{clusterRef: {name: demo}, partitions: 1}"))
         (self.directory / "strimzi.yaml").write_text(topics("kafka.strimzi.io/v1beta2", "{partitions: 1, replicas: 1}"))
 
     def add_mirror(self) -> None:
         self.shell("penstock mirror create copy --bootstrap-server $COPY --source $SOURCE --topics 'wide,topic-*'")
-        wait_until(lambda: self.shell("kafka-get-offsets.sh --bootstrap-server $COPY --topic wide || true").count(":1\n") == TOPICS * self.scale,
-                   SECONDS, "the mirror has copied the records")
+        ends = "kafka-get-offsets.sh --bootstrap-server $COPY --topic wide || true"
+        wait_until(lambda: self.shell(ends).count(":1\n") == TOPICS * self.scale, SECONDS, "the mirror has copied the records")
 
     def add_backup(self) -> None:
         self.shell("penstock backup create first --admin-url $ADMIN")

@@ -32,6 +32,7 @@ PAGE_SCRIPTS = {
     "connectors": "tests/bench/many_connectors.py --settled 30",
     "decoding": "tests/bench/decoding.py --records 50000",
     "encoding": "tests/bench/decoding.py --encode --records 20000",
+    "commands": "tests/bench/commands.py",
     "planner": "bench-planner skewed",
 }
 ROOT_SCRIPTS = ("bulk-work", "overload", "outages", "outages-kafka", "distance")

@@ -102,7 +102,8 @@ class CopyRecordsTest(unittest.TestCase):
                           ('{"valueBase64": "a*b="}', "base64"), ('{"value": "v", "timestamp": 1.5}', "timestamp"),
                           ('{"value": "\\ud800"}', ""), ('{"value": "v"', ""), ('{"value": "v", "timestamp": 0}', "timestamp 0")):
             with self.subTest(line):
-                done = self.shell("cat > bad.jsonl; penstock produce checked -i json < bad.jsonl", f'{{"value": "good"}}\n{line}\n', status=1)
+                done = self.shell("cat > bad.jsonl; penstock produce checked -i json < bad.jsonl",
+                                  f'{{"value": "good"}}\n{line}\n', status=1)
                 self.assertRegex(done.stderr, f"line 2: .*{why}")
         self.assertEqual(self.read("checked"), [])
 

@@ -87,8 +87,7 @@ class Reader {
 
   Task<> ask_broker(Broker& broker) {
     if (query_.with_contact) {
-      const auto told = co_await ask(admin_, broker.id, kafka::DescribeClusterRequest{}, query_.patience);
-      broker.answers = told || !is_silence(told.error());
+      broker.answers = co_await answers_at_its_address(broker.id);
       if (!*broker.answers) co_return;
     }
     // The start first: it never is behind an end that was read later.
@@ -97,6 +96,22 @@ class Reader {
     if (query_.with_offsets && broker.answers != false)
       co_await read_offsets(broker, kafka::kLatestTimestamp, &Partition::end_offset);
     if (query_.with_sizes && broker.answers != false) co_await read_sizes(broker);
+  }
+
+  // Another broker may listen at a wrongly advertised address. It refuses to describe this one's configs.
+  Task<bool> answers_at_its_address(std::int32_t id) {
+    kafka::DescribeClusterRequest request;
+    request.include_cluster_authorized_operations = true;
+    const auto told = co_await ask(admin_, id, request, query_.patience);
+    if (!told) co_return !is_silence(told.error());
+    if (told->error_code == 0 && told->cluster_id != cluster_.id) co_return false;
+    // A request that is denied would appear in the broker's audit log.
+    if (!is_allowed(told->cluster_authorized_operations, Operation::kDescribeConfigs)) co_return true;
+    const ConfigQuery own{.owner = ConfigOwner::kBroker,
+                          .names = {std::to_string(id)},
+                          .keys = {"node.id"},
+                          .patience = query_.patience};
+    co_return (co_await read_configs(admin_, own)).front().code != kafka::ErrorCode::kInvalidRequest;
   }
 
   void note_failure(const char* what, Broker& broker, const base::Error& error) {

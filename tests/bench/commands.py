@@ -95,7 +95,7 @@ COMMANDS = {
                before="penstock backup delete second --admin-url $ADMIN --yes --ignore-not-found"),
        Command("backup verify first --store bucket/bench")],
     "mirror": [Command(f"mirror {verb} --bootstrap-server $COPY") for verb in ("list", "status copy", "verify copy")],
-    "kubernetes": [*map(Command, ("status", "plan -f cluster.yaml", "apply -f cluster.yaml", "doctor --kafka demo", "doctor --production")),
+    "kubernetes": [*map(Command, ("status", "plan -f topics.yaml", "apply -f topics.yaml", "doctor demo", "doctor --production")),
                    Command("bundle demo", before="rm -f *.tar.gz"), Command("restart demo"),
                    Command("down", before="penstock up --detach"), Command("up --detach", before="penstock down")],
 }
@@ -194,12 +194,13 @@ def main() -> None:
     options = parser.parse_args()
     if unknown := set(options.groups) - set(groups):
         parser.error(f"unknown groups: {', '.join(sorted(unknown))}")
+    chosen = [group for group in groups if group in (options.groups or groups)]  # The last one changes the commands' target.
     with tempfile.TemporaryDirectory(prefix="penstock-commands-") as directory, contextlib.ExitStack() as stack:
         usual, large = (Fixture(stack, pathlib.Path(directory) / str(scale), scale) for scale in (1, 10))
         header = ["Command", "CPU ms", "CPU ms at 10×", "Wall ms at 10×", "MiB at 10×", "CPU growth", "Memory growth", "Beside",
                   "CPU ratio", "Wall ratio"]
         print(table_row(header) + "\n" + "|---" * len(header) + "|", flush=True)
-        results = [measure(*row, options.pairs) for group in options.groups or groups for row in rows_of(group, usual, large)]
+        results = [measure(*row, options.pairs) for group in chosen for row in rows_of(group, usual, large)]
     sys.exit(int(not all(results)))
 
 

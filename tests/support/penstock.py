@@ -65,7 +65,7 @@ class Broker:
     environment = {}
     programs = BIN
 
-    def __init__(self, directory, overrides=None, quorum=("--standalone",)):
+    def __init__(self, directory, overrides=None, quorum=("--standalone",), cluster_id=CLUSTER_ID):
         self.directory = pathlib.Path(directory)
         self.port = free_port()
         self.admin_port = free_port()
@@ -89,7 +89,7 @@ class Broker:
         }
         self.config = self.directory / "server.properties"
         self.config.write_text("".join(f"{k}={v}\n" for k, v in properties.items()))
-        subprocess.run([BIN / "penstock-broker", "format", "--config", self.config, "--cluster-id", CLUSTER_ID,
+        subprocess.run([BIN / "penstock-broker", "format", "--config", self.config, "--cluster-id", cluster_id,
                         *quorum], check=True, capture_output=True)
 
     @property

@@ -45,7 +45,7 @@ class Fixture:
 
     def start_broker(self, name: str, overrides: dict[str, object]) -> Broker:
         (self.directory / name).mkdir()
-        broker = Broker(self.directory / name, overrides).start()
+        broker = Broker(self.directory / name, overrides, cluster_id=name.ljust(22, "A")).start()
         self.stack.callback(broker.stop)
         return broker
 
@@ -77,9 +77,7 @@ class Fixture:
             return "".join(f"---\n{{apiVersion: {version}, kind: KafkaTopic, spec: {spec}, "
                            f"metadata: {{name: t{number}, labels: {{strimzi.io/cluster: demo}}}}}}\n"
                            for number in range(RESOURCES * self.scale))
-        cluster = ("{apiVersion: penstock.dev/v1alpha1, kind: KafkaCluster, metadata: {name: demo}, "
-                   f"spec: {{replicas: 1, storage: {{size: 1Gi}}, listeners: [{{name: client, port: {free_port()}}}]}}}}\n")
-        (self.directory / "cluster.yaml").write_text(cluster + topics("penstock.dev/v1alpha1", "{clusterRef: {name: demo}, partitions: 1}"))
+        (self.directory / "topics.yaml").write_text(topics("penstock.dev/v1alpha1", "{clusterRef: {name: demo}, partitions: 1}"))
         (self.directory / "strimzi.yaml").write_text(topics("kafka.strimzi.io/v1beta2", "{partitions: 1, replicas: 1}"))
 
     def add_mirror(self) -> None:
@@ -92,4 +90,6 @@ class Fixture:
 
     def add_local_cluster(self) -> None:
         self.stack.callback(self.shell, "penstock down")
-        self.shell("penstock up --detach --manifests cluster.yaml")
+        self.shell(f"penstock up --detach --port {free_port()}; penstock apply -f topics.yaml")
+        wait_until(lambda: self.shell("penstock status --check >/dev/null && echo ready || true"), SECONDS, "the topics are ready")
+        del self.environment["PENSTOCK_BOOTSTRAP_SERVERS"]

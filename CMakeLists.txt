@@ -1,5 +1,5 @@
 # Penstock: options and the module list. Each module's own CMakeLists.txt says what it may use.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 include(cmake/PenstockFindClang.cmake)
 set(CMAKE_BUILD_TYPE_INIT Release)
 # This is the only source of the version. After you change it, run `scripts/checks/version.py --update`.

@@ -1,4 +1,5 @@
 # Compiler, warnings, sanitizers, ccache and the linker.
+# GCC miscompiles the coroutines. See docs/adr/0003-dependencies.md.
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
   message(FATAL_ERROR "Penstock is built with clang 19 or later (found ${CMAKE_CXX_COMPILER_ID} "
                       "${CMAKE_CXX_COMPILER_VERSION}). Unset CXX or set it to such a clang. If you run cmake yourself, add --fresh.")
@@ -7,6 +8,7 @@ endif()
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE OFF)
 
 # Does not look for an optional program again, because finding it later would build everything again.

@@ -9,6 +9,9 @@ programs=(penstock-broker penstock-operator penstock-local penstock)
 # The code of these packages is compiled into the programs.
 static_packages=(libabsl-dev libavro-dev libjansson-dev libprotobuf-dev libxxhash-dev nlohmann-json3-dev)
 
+# The loader may be configured to prefer the C++ library of a newer GCC, which belongs to no package.
+system_libraries=/lib/$(uname -m)-linux-gnu
+
 fail() { printf '%s: %s\n' "$0" "$*" >&2; exit 1; }
 
 # Prints the comment at the top of the running script, and exits.
@@ -57,7 +60,7 @@ stage() {
 # libraries_of FILE...: prints the shared libraries and the dynamic loader that the files need.
 libraries_of() {
   local listing
-  listing=$(ldd "$@")
+  listing=$(LD_LIBRARY_PATH=$system_libraries ldd "$@")
   [[ $listing != *"not found"* ]] || fail "A shared library is missing:$(grep 'not found' <<<"$listing" | sort -u)"
   sed -n 's|^\t\(.* => \)\{0,1\}\(/.*\) (0x[0-9a-f]*)$|\2|p' <<<"$listing" | sort -u
 }

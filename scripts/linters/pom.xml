@@ -1,4 +1,4 @@
-<!-- Pins Checkstyle for scripts/lint. Its releases from 13 on need Java 21. -->
+<!-- Pins Checkstyle for scripts/lint. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.penstock</groupId>
@@ -8,7 +8,7 @@
     <dependency>
       <groupId>com.puppycrawl.tools</groupId>
       <artifactId>checkstyle</artifactId>
-      <version>12.3.1</version>
+      <version>14.4.0</version>
     </dependency>
   </dependencies>
   <build>
@@ -16,7 +16,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.11.0</version>
       </plugin>
     </plugins>
   </build>

@@ -8,7 +8,7 @@ OAuth; a session ends), groups (all group types), many (10,000 topics), balancin
 operator's status), admin (the time zone, ACLs, backups and offset resets), schemas (Avro, Protobuf and JSON Schema records), connectors
 (Kafka Connect's status topics, and a real worker), incidents (stored values, Live, a failing store, a moving coordinator, a lost quorum).
 Every view is checked by axe-core and for overflow; with --shots also at 390 px and in the dark, and pictures
-are kept. Needs `apt-get install chromium kcat`, and Node 20 with npm.
+are kept. Needs `apt-get install chromium kcat`, and Node 26 with npm.
 """
 import argparse
 import contextlib

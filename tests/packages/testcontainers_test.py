@@ -4,7 +4,7 @@
     scripts/test --all packages
     tests/packages/testcontainers_test.py [TestcontainersTest.TEST...]
 
-It needs root, Go, Node.js 20 and `scripts/install-deps --package-tests`, and installs the libraries into build/testcontainers. It needs
+It needs root, Go, Node.js 26 and `scripts/install-deps --package-tests`, and installs the libraries into build/testcontainers. It needs
 no container registry, so Ryuk and the startup checks are disabled. Each program in clients/ prints one line for each round trip.
 """
 import os

@@ -6,8 +6,9 @@ import pathlib
 import subprocess
 import sys
 
-VERSIONS = {"botocore": "1.43.11", "confluent-kafka": "2.16.2", "kafka-python": "2.3.3", "kafkajs": "2.2.4",
-            "aws-msk-iam-sasl-signer-python": "1.0.2", "azurite": "3.37.0", "confluent-serializers": "2.16.2"}
+# kafka-python stays at release 2, because the fault tests need a client that writes with acks=1 and without idempotence by default.
+VERSIONS = {"botocore": "1.45.15", "confluent-kafka": "2.16.2", "kafka-python": "2.3.3", "kafkajs": "2.2.4",
+            "aws-msk-iam-sasl-signer-python": "1.0.2", "azurite": "3.38.0", "confluent-serializers": "2.16.2"}
 BUILD = pathlib.Path(__file__).resolve().parents[2] / "build"
 
 
@@ -32,7 +33,7 @@ def of_python(name, *options):
 
 def confluent_serializers():
     """Returns the folder of confluent-kafka with its Avro, Protobuf and JSON Schema serializers."""
-    packages = (f"confluent-kafka[avro,json,protobuf]=={VERSIONS['confluent-serializers']}", "fastavro==1.15.0", "protobuf==7.37.1")
+    packages = (f"confluent-kafka[avro,json,protobuf]=={VERSIONS['confluent-serializers']}", "fastavro==1.16.0", "protobuf==7.37.1")
     return installed("confluent-serializers", sys.executable, "-m", "pip", "install", "--no-compile", *packages, "--target")
 
 

@@ -17,7 +17,7 @@ flux_module() {
   cat <<END
 module flux
 
-go 1.26.0
+go 1.27.0
 
 require github.com/fluxcd/source-controller v$flux
 require github.com/fluxcd/kustomize-controller v$flux

@@ -26,7 +26,7 @@ class CompileTest(unittest.TestCase):
     def test_a_build_reports_its_result(self):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="penstock compile ")))
         (root / "CMakeLists.txt").write_text(
-            f"cmake_minimum_required(VERSION 3.25)\ninclude([[{ROOT}/cmake/PenstockFindClang.cmake]])\nproject(sample CXX)\n"
+            f"cmake_minimum_required(VERSION 4.4)\ninclude([[{ROOT}/cmake/PenstockFindClang.cmake]])\nproject(sample CXX)\n"
             "file(GLOB files CONFIGURE_DEPENDS *.cc)\nadd_library(sample ${files})\n")
         (root / "sample.cc").write_text("int number = undeclared;\n")
         run(["cmake", "-S", root, "-B", root / "build", "-GNinja", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON", "-DCMAKE_UNITY_BUILD=ON"])
@@ -48,7 +48,7 @@ class CompileTest(unittest.TestCase):
         # The build sends SIGINT to scripts/compile, which is the parent of Ninja.
         (root / "interrupt").write_text('read -r _ _ _ parent _ </proc/"$1"/stat && kill -INT "$parent"\n')
         (root / "CMakeLists.txt").write_text(
-            f"cmake_minimum_required(VERSION 3.25)\ninclude([[{ROOT}/cmake/PenstockFindClang.cmake]])\nproject(sample CXX)\n"
+            f"cmake_minimum_required(VERSION 4.4)\ninclude([[{ROOT}/cmake/PenstockFindClang.cmake]])\nproject(sample CXX)\n"
             f"include([[{ROOT}/cmake/PenstockCompiler.cmake]])\nadd_library(sample sample.cc)\n"
             f"add_custom_target(core_tests sh {root}/interrupt $$PPID)\n")
         for variable, arguments, status, text in (("CXX=", ["--cii"], 2, "Unknown argument --cii"),

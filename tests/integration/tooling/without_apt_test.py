@@ -51,7 +51,7 @@ class WithoutAptTest(unittest.TestCase):
         for command in ("quickstart", "test"):
             status, output = self.script(command)
             self.assertEqual((status, [line.strip() for line in output.splitlines() if line.startswith("  ")]), (1, [
-                "cmake 3.25 or later (Debian package cmake)", "the program ninja (Debian package ninja-build)",
+                "cmake 4.4 or later (PyPI package cmake)", "the program ninja (Debian package ninja-build)",
                 "libabsent.a (Debian package libavro-dev)"]), output)
             self.assertIn("start Docker or Podman", output)
 

@@ -9,9 +9,6 @@ programs=(penstock-broker penstock-operator penstock-local penstock)
 # The code of these packages is compiled into the programs.
 static_packages=(libabsl-dev libavro-dev libjansson-dev libprotobuf-dev libxxhash-dev nlohmann-json3-dev)
 
-# The loader may be configured to prefer the C++ library of a newer GCC, which belongs to no package.
-system_libraries=/lib/$(uname -m)-linux-gnu
-
 fail() { printf '%s: %s\n' "$0" "$*" >&2; exit 1; }
 
 # Prints the comment at the top of the running script, and exits.
@@ -59,11 +56,16 @@ stage() {
 
 # libraries_of FILE...: prints the shared libraries and the dynamic loader that the files need.
 libraries_of() {
-  local listing
-  listing=$(LD_LIBRARY_PATH=$system_libraries ldd "$@")
+  local listing packaged
+  # An installation of a newer GCC may have replaced the link to the C++ library with one that no package, and so no scanner, knows.
+  packaged=$(dpkg-query --listfiles libstdc++6 2>/dev/null | grep -m 1 '^/usr/lib/.*/libstdc++\.so\.6\.[0-9.]*$' || true)
+  listing=$(LD_PRELOAD=$packaged ldd "$@")
   [[ $listing != *"not found"* ]] || fail "A shared library is missing:$(grep 'not found' <<<"$listing" | sort -u)"
   sed -n 's|^\t\(.* => \)\{0,1\}\(/.*\) (0x[0-9a-f]*)$|\2|p' <<<"$listing" | sort -u
 }
+
+# loaded_as FILE: prints the path under which the loader looks for a library of libraries_of.
+loaded_as() { if [[ $1 == */libstdc++.so.6.* ]]; then echo "${1%.so.6.*}.so.6"; else echo "$1"; fi; }
 
 # openssl_legacy_provider PROGRAM: prints the OpenSSL module that reads key stores with legacy encryption. ldd does not list it.
 openssl_legacy_provider() {

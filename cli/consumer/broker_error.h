@@ -17,7 +17,7 @@ inline constexpr const char* kGroupDenialAdvice =
 // The code is kUnavailable if the request can be retried, also for a topic that does not exist yet.
 inline base::Error broker_error(std::int16_t wire_code, const std::optional<std::string>& message = {}) {
   const auto code = static_cast<kafka::ErrorCode>(wire_code);
-  const base::Error error = kafka::response_error(code, message);
+  base::Error error = kafka::response_error(code, message);
   if (kafka::is_retriable(code)) return {base::Errc::kUnavailable, error.what()};
   if (code != kafka::ErrorCode::kGroupAuthorizationFailed) return error;
   return {error.code(), error.what() + "\n" + kGroupDenialAdvice};

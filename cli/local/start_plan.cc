@@ -56,7 +56,7 @@ Result<std::optional<StartPlan>> read_last_start(const LocalHome& home) {
 }
 
 std::string default_manifest_with(bool is_secure, int port) {
-  const std::string text = with_default_storage(default_manifest_text(is_secure));
+  std::string text = with_default_storage(default_manifest_text(is_secure));
   if (is_secure && port != 0) return base::replace_all(text, "port: 9094", fmt::format("port: {}", port));
   if (port == 0 || port == resources::kClientPort) return text;
   return base::replace_all(
@@ -157,7 +157,7 @@ Result<StartPlan> choose_start_plan(const LocalHome& home, const std::optional<s
   TRY_ASSIGN(const std::optional<StartPlan> last, read_last_start(home));
   if (!last) TRY(check_no_unrecorded_cluster(home, is_secure));
   is_secure = is_secure || (last && last->is_secure);
-  const StartPlan usual{home.file(default_manifest_name(is_secure)), is_secure, false, port};
+  StartPlan usual{home.file(default_manifest_name(is_secure)), is_secure, false, port};
   const bool is_default = !last || is_unmodified_default(home, *last);
   if (port != 0 && !(is_default && is_unmodified_default(home, usual))) {
     return fail(Errc::kConflict,

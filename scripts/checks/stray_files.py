@@ -14,6 +14,7 @@ from pathlib import Path
 # Most stray files are written to the working directory of a command, so each top-level name must be listed.
 TOP_LEVEL = {
     ".ci", ".clang-format", ".clang-tidy", ".devcontainer", ".dockerignore", ".gitattributes", ".github", ".gitignore",
+    ".python-version",
     "CHANGELOG.md", "CMakeLists.txt", "CMakePresets.json", "CONTRIBUTING.md", "Dockerfile", "LICENSE", "README.md", "SECURITY.md",
     "base", "broker", "charts", "cli", "cmake", "compose.yaml", "crds", "docs", "kafka", "manifests", "mypy.ini", "operator",
     "packaging", "ruff.toml", "scripts", "tests",

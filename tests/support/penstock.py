@@ -116,7 +116,10 @@ class Broker:
         try:
             with urllib.request.urlopen(f"http://{self.host}:{self.admin_port}/readyz", timeout=2) as reply:
                 return reply.status == 200
-        except (urllib.error.URLError, OSError):
+        except urllib.error.HTTPError as error:
+            error.close()
+            return False
+        except OSError:
             return False
 
     def log_tail(self):

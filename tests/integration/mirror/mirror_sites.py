@@ -150,8 +150,8 @@ class MirrorTest(unittest.TestCase):
             try:
                 return self.standby.bounds(topic, partition) == source.bounds(topic, partition)
             except ck.KafkaException as error:
-                # librdkafka's admin client does not retry with the leader epoch of a restarted broker.
-                if error.args[0].code() != ck.KafkaError.FENCED_LEADER_EPOCH:
+                # librdkafka's admin client does not retry while a restarted broker has no leaders, nor with their new epochs.
+                if error.args[0].code() not in (ck.KafkaError.FENCED_LEADER_EPOCH, ck.KafkaError._NOENT):
                     raise
                 self.standby.admin.list_topics(topic, timeout=WAIT_SECONDS)
                 return False

@@ -31,8 +31,15 @@ Result<std::string> decode_by_byte_order_mark(std::string_view bytes) {
     units += static_cast<char16_t>(is_little_endian ? (second << 8U) | first : (first << 8U) | second);
   }
   if (auto text = utf16_to_utf8(units); text && bytes.size() % 2 == 0) return std::move(*text);
-  return fail(Errc::kInvalidArgument,
-              "the byte order mark says UTF-16, but the text is not valid UTF-16; save the file as UTF-8");
+  int line = 1;
+  std::u16string_view rest = units;
+  for (std::size_t end = 0; (end = rest.find(u'\n')) != rest.npos && utf16_to_utf8(rest.substr(0, end));
+       ++line)
+    rest.remove_prefix(end + 1);
+  return fail(
+      Errc::kInvalidArgument,
+      "line " + std::to_string(line) +
+          ": the byte order mark says UTF-16, but the text is not valid UTF-16; save the file as UTF-8");
 }
 
 std::optional<std::string> utf16_to_utf8(std::u16string_view units) {

@@ -34,12 +34,12 @@ class Resources(OfTheOperator):
         self.assertIn(finding["summary"], told["message"])
 
         # Who does not get to the brokers is told by the operator; and nothing is written while all stays as it is.
-        version = self.api(CLUSTER)["metadata"]["resourceVersion"]
+        before = self.api(CLUSTER)
         config = self.home / "client.properties"
         config.write_text("security.protocol=SSL\n")
         for _ in range(6):
             self.expect("MinISRAboveReplicas", "cluster", report=self.doctor("--command-config", config))
-        self.assertEqual(self.api(CLUSTER)["metadata"]["resourceVersion"], version)
+        self.assertEqual(self.api(CLUSTER), before)
 
         self.mend(finding)
         wait_until(lambda: self.attention()["status"] == "False", SECONDS, "the condition is over")

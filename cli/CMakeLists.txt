@@ -53,6 +53,12 @@ foreach(folder ${entries})
   endif()
 endforeach()
 
+# These run for each record. The quickstart's build has them in the shared unit cli_records.
+if(PENSTOCK_OPTIMIZE_ALL AND CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT PENSTOCK_SANITIZE)
+  file(GLOB per_record records/line_reader.cc records/record_input.cc records/record_json.cc records/record_producer.cc)
+  set_source_files_properties(${per_record} PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
+endif()
+
 penstock_module(cli FOLDERS ${cli_folders} SOURCES ${cli_sources}
                 DEPS ${cli_modules} operator/resources operator/kube operator/kube/object kafka/client kafka/config kafka/login kafka/sasl kafka/tls
                      kafka base/aio base operator/doctor/rules operator/doctor/collect operator/kube/document

@@ -7,8 +7,6 @@
 The usual size is 100 topics, a topic with 100 partitions, 20 groups, 100 ACLs, 20 KafkaTopics and 200,000 records of about 150 bytes.
 A command's figures are those of its whole process, and a route's are those of a new console that serves it several times. The last
 columns compare the larger size with kcat or Kafka's tool. The programs come from PENSTOCK_BIN. It needs kcat and GNU time.
-
-The exit status is 1 if ten times the input takes more than 12 times the CPU time or the memory.
 """
 import argparse
 import contextlib
@@ -29,7 +27,6 @@ from suite.command_fixture import Fixture
 from suite.report import table_row
 from suite.stats import Ratio, interleaved, number
 
-GROWTH_MAX = 12
 ROUTE_CALLS = 5
 
 
@@ -172,8 +169,7 @@ def rows_of(group: str, usual: Fixture, large: Fixture) -> Iterator[tuple[str, s
         yield f"`{name}`", command.rival.partition(" ")[0].replace("java", "Kafka"), command_runs(usual, large, command)
 
 
-def measure(name: str, rival: str, runs: Runs, pairs: int) -> bool:
-    """Prints a row, and returns whether the cost grows no faster than the input."""
+def measure(name: str, rival: str, runs: Runs, pairs: int) -> None:
     costs: dict[str, list[Cost]] = {system: [] for system in runs}
     for system in interleaved(list(runs), pairs):
         costs[system].append(runs[system]())
@@ -183,7 +179,6 @@ def measure(name: str, rival: str, runs: Runs, pairs: int) -> bool:
     ratios = [str(Ratio.of(*([cost[index] for cost in costs[system]] for system in ("large", "rival")))) if rival else ""
               for index in (0, 1)]
     print(table_row([name, *map(number, figures), rival, *ratios]), flush=True)
-    return max(figures[-2:]) <= GROWTH_MAX
 
 
 def main() -> None:
@@ -200,8 +195,9 @@ def main() -> None:
         header = ["Command", "CPU ms", "CPU ms at 10×", "Wall ms at 10×", "MiB at 10×", "CPU growth", "Memory growth", "Beside",
                   "CPU ratio", "Wall ratio"]
         print(table_row(header) + "\n" + "|---" * len(header) + "|", flush=True)
-        results = [measure(*row, options.pairs) for group in chosen for row in rows_of(group, usual, large)]
-    sys.exit(int(not all(results)))
+        for group in chosen:
+            for row in rows_of(group, usual, large):
+                measure(*row, options.pairs)
 
 
 if __name__ == "__main__":

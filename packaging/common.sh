@@ -9,6 +9,9 @@ programs=(penstock-broker penstock-operator penstock-local penstock)
 # The code of these packages is compiled into the programs.
 static_packages=(libabsl-dev libavro-dev libjansson-dev libprotobuf-dev libxxhash-dev nlohmann-json3-dev)
 
+# The loader may be configured to prefer the libraries of a newer GCC, which belong to no package.
+system_libraries=/lib/$(uname -m)-linux-gnu
+
 fail() { printf '%s: %s\n' "$0" "$*" >&2; exit 1; }
 
 # Prints the comment at the top of the running script, and exits.
@@ -59,7 +62,7 @@ libraries_of() {
   local listing packaged
   # An installation of a newer GCC may have replaced the link to the C++ library with one that no package, and so no scanner, knows.
   packaged=$(dpkg-query --listfiles libstdc++6 2>/dev/null | grep -m 1 '^/usr/lib/.*/libstdc++\.so\.6\.[0-9.]*$' || true)
-  listing=$(LD_PRELOAD=$packaged ldd "$@")
+  listing=$(LD_LIBRARY_PATH=$system_libraries LD_PRELOAD=$packaged ldd "$@")
   [[ $listing != *"not found"* ]] || fail "A shared library is missing:$(grep 'not found' <<<"$listing" | sort -u)"
   sed -n 's|^\t\(.* => \)\{0,1\}\(/.*\) (0x[0-9a-f]*)$|\2|p' <<<"$listing" | sort -u
 }

@@ -43,7 +43,7 @@ TEST(JaasFile, ErrorsNameTheLineAndTheCauseButNoText) {
       {"S {\nM required;", "line 2: expected '}'"},
       {"S {};\n/*\n*/ S {};", "line 3: an earlier section"},
       {"# canary", "line 1: expected a section name such as KafkaServer; comments start with //"},
-      {"\xff\xfeS", "the byte order mark says UTF-16"},
+      {"\xff\xfeS", "line 1: the byte order mark says UTF-16"},
       {std::string(kJaasBytesMax + 1, ' '), "the JAAS configuration is larger than"},
       {"S { M required a=\"${big}${big}\"; };", "line 1: ${...} expands to more than"}};
   for (const auto& [text, expected] : cases) {

@@ -81,7 +81,8 @@ class KubectlTest(InstallationChecks, ProductionTest):
     def test_a_password_is_read_only_from_a_secret_that_is_meant_for_it(self):
         self.apply(labeled("v1", "Secret", "database", stringData={"password": "a-password-of-another-system"}))
         source = {"type": "ScramSha512", "passwordSecretRef": {"name": "database", "key": "password"}}
-        self.apply(labeled("penstock.dev/v1alpha1", "KafkaUser", "reader", spec={"clusterRef": {"name": "demo"}, "authentication": source}))
+        spec = {"clusterRef": {"name": "demo"}, "authentication": source, "secret": {"labels": {"team": "platform"}}}
+        self.apply(labeled("penstock.dev/v1alpha1", "KafkaUser", "reader", spec=spec))
         wait_until(lambda: condition(self.get("kafkauser", "reader"), "Ready").get("reason") == "NoPassword", READY_SECONDS, diagnostics)
         self.assertNotEqual(self.kubectl("get", "secret", "reader", check=False).returncode, 0)
         self.kubectl("label", "secret", "database", "penstock.dev/password-source=true")

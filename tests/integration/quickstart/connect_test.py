@@ -30,7 +30,7 @@ def includes(live, given):
     """Returns whether `live` is `given` with defaults."""
     if isinstance(given, dict):
         return all(key in live and includes(live[key], value) for key, value in given.items())
-    return len(live) == len(given) and all(map(includes, live, given, strict=True)) if isinstance(given, list) else live == given
+    return len(live) == len(given) and all(includes(*pair) for pair in zip(live, given)) if isinstance(given, list) else live == given
 
 
 class ConnectCase(LocalClusterTest):

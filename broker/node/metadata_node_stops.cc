@@ -72,7 +72,9 @@ QuorumStanding MetadataNode::quorum_standing() const {
   const base::MonoTime recent =
       options_.reactor->now() - base::milliseconds(options_.config->quorum_fetch_timeout_ms());
   for (const raft::ReplicaProgress& replica : raft_->progress()) {
-    if (!replica.is_voter) continue;
+    // A leader that is removing itself no longer counts towards the majority.
+    const auto has_its_id = [&](const raft::Voter& voter) { return voter.key.id == replica.key.id; };
+    if (!replica.is_voter || std::ranges::none_of(raft_->voters(), has_its_id)) continue;
     const bool is_caught_up = replica.last_caught_up && *replica.last_caught_up >= recent;
     standing.voters.push_back({replica.key.id, is_caught_up});
   }

@@ -153,7 +153,9 @@ std::vector<ReplicaProgress> RaftCore::progress(base::MonoTime now) const {
   if (role_ != Role::kLeader) return all;
   // A static voter is reported without a directory ID, as in Kafka.
   const ReplicaKey self = is_self_voter() ? find_voter(options_.self.id)->key : options_.self;
-  all.push_back({self, is_self_voter(), log_.end_offset(), now, now});
+  // A leader that removes itself is a voter until that is committed, when it resigns. Kafka lists it as an
+  // observer meanwhile, which makes kafka-metadata-quorum.sh throw.
+  all.push_back({self, true, log_.end_offset(), now, now});
   for (const auto& [key, peer] : peers_) {
     const bool is_voting = is_voter(key);
     if (!is_voting && peer.counted_from + kObserverSession < now) continue;

@@ -63,7 +63,7 @@ Result<Quorum> read_quorum(BlockingAdmin& admin) {
                 "The DescribeQuorum response does not contain exactly one metadata partition.");
   const auto& log = response.topics.front().partitions.front();
   if (log.error_code != 0) return fail(kafka::response_error(log.error_code, log.error_message));
-  // A leader that is being removed leads on as an observer.
+  // Apache Kafka lists a leader that is being removed as an observer.
   for (const auto* replicas : {&log.current_voters, &log.observers}) {
     const auto leader = std::ranges::find(*replicas, log.leader_id, &Replica::replica_id);
     if (leader != replicas->end()) return Quorum{log, response.nodes, *leader};

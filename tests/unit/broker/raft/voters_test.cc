@@ -172,6 +172,19 @@ TEST(RaftVoters, ALeaderThatRemovesItselfHandsOver) {
   }
 }
 
+TEST(RaftVoters, ALeaderIsListedAsAVoterUntilItsRemovalIsCommitted) {
+  Quorum quorum(3, 1);
+  settle(quorum);
+  Node* old = quorum.leader();
+  quorum.crash(NodeId(old->key.id.value() % 3 + 1));
+  quorum.remove(old->key);
+  quorum.run(200);
+  ASSERT_TRUE(old->core->is_leader());
+  ASSERT_FALSE(old->core->is_self_voter());
+  const auto replicas = old->core->progress(quorum.now());
+  EXPECT_EQ(std::ranges::count(replicas, true, &ReplicaProgress::is_voter), 3);
+}
+
 TEST(RaftVoters, AWipedNodeTakesItsPlaceAgainByItself) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     SCOPED_TRACE(seed);

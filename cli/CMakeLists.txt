@@ -55,7 +55,8 @@ endforeach()
 
 # These run for each record. The quickstart's build has them in the shared unit cli_records.
 if(PENSTOCK_OPTIMIZE_ALL AND CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT PENSTOCK_SANITIZE)
-  file(GLOB per_record records/line_reader.cc records/record_input.cc records/record_json.cc records/record_producer.cc
+  file(GLOB per_record records/line_reader.cc records/record_input.cc records/record_json.cc
+       producer/accumulator.cc producer/batching_producer.cc producer/record_chunk.cc producer/record_feeder.cc records/fetch_resumer.cc
        commands/consume.cc records/console_formatter.cc records/consumer_positions.cc records/record_printer.cc records/topic_consumer.cc)
   set_source_files_properties(${per_record} PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
 endif()

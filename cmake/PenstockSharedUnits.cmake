@@ -55,8 +55,9 @@ penstock_shared_unit(kafka_core speed "(base|base/aio|kafka)/[^/]+$" "kafka/clie
 penstock_shared_unit(broker_storage speed "broker/(storage|net)/[^/]+$")
 penstock_shared_unit(broker_replication speed NO_EXCEPTIONS broker/replication/ broker/server/dispatch/
                      "broker/handlers/(handler\\.|records/(fetch|partition_lookup|produce|replica_waits))")
-penstock_shared_unit(cli_records speed "cli/records/(console_(formatter|sink)|line_reader|record_(decoder|encoder|input|json|printer|producer))"
-                     "cli/records/(consumer_positions|topic_consumer)" cli/commands/consume.cc cli/consumer/batch_reader
+penstock_shared_unit(cli_records speed "cli/records/(console_(formatter|sink)|line_reader|record_(decoder|encoder|input|json|printer))"
+                     "cli/producer/(accumulator|batching_producer|record_chunk|record_feeder)"
+                     "cli/records/(consumer_positions|fetch_resumer|topic_consumer)" cli/commands/consume.cc cli/consumer/batch_reader
                      "cli/decode/json_(document|writer)" "cli/framework/(interrupt|output)")
 
 # The simulation and the operator's tests spend their time in these, so optimizing them saves more than it costs.

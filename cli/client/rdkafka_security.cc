@@ -26,21 +26,6 @@ namespace {
 // A broker that takes longer, or is not there yet, is for librdkafka to wait for.
 constexpr auto kLoginPatience = base::seconds(10);
 
-Result<> try_login(const kafka::ClientSecurity& security, const std::string& bootstrap) {
-  AdminOptions options;
-  options.security = security;
-  options.call_timeout = kLoginPatience;
-  options.on_retry = [](const base::Error& cause, kafka::ErrorCode) { report_client_error(cause.what()); };
-  TRY_ASSIGN(options.bootstrap, kafka::parse_endpoints(bootstrap));
-  Result<> done;
-  run_with_admin(std::move(options), [&](kafka::AdminClient& admin) -> aio::Task<int> {
-    const auto answer = co_await admin.metadata({});
-    if (!answer && answer.error().code() == base::Errc::kPermissionDenied) done = base::fail(answer.error());
-    co_return 0;
-  });
-  return done;
-}
-
 // A file with librdkafka's names may use TLS settings that only librdkafka supports. Its password is checked
 // if the admin client can connect in the same way.
 Result<> check_librdkafka_password(const Properties& properties, const std::string& bootstrap) {
@@ -49,7 +34,7 @@ Result<> check_librdkafka_password(const Properties& properties, const std::stri
     return {};
   base::PosixDisk disk;
   const auto security = kafka::client_security(kafka::with_java_names(properties), disk);
-  return security && security->login ? try_login(*security, bootstrap) : Result<>();
+  return security && security->login ? check_login(*security, bootstrap) : Result<>();
 }
 
 // Only of a file does librdkafka take a whole chain. This one is on no disk, and lasts as long as the
@@ -81,6 +66,22 @@ Result<Properties> tls_properties(const kafka::ClientSecurity& security, const P
 
 }  // namespace
 
+Result<> check_login(const kafka::ClientSecurity& security, const std::string& bootstrap) {
+  if (!security.tls && !security.login) return {};
+  AdminOptions options;
+  options.security = security;
+  options.call_timeout = kLoginPatience;
+  options.on_retry = [](const base::Error& cause, kafka::ErrorCode) { report_client_error(cause.what()); };
+  TRY_ASSIGN(options.bootstrap, kafka::parse_endpoints(bootstrap));
+  Result<> done;
+  run_with_admin(std::move(options), [&](kafka::AdminClient& admin) -> aio::Task<int> {
+    const auto answer = co_await admin.metadata({});
+    if (!answer && answer.error().code() == base::Errc::kPermissionDenied) done = base::fail(answer.error());
+    co_return 0;
+  });
+  return done;
+}
+
 Result<Properties> secured_for_rdkafka(Properties properties, const std::string& bootstrap) {
   for (const char* name : {"sasl.username", "sasl.mechanisms", "ssl.ca.location", "ssl.key.location"}) {
     if (!properties.contains(name) || properties.contains("sasl.jaas.config")) continue;
@@ -91,7 +92,7 @@ Result<Properties> secured_for_rdkafka(Properties properties, const std::string&
   const Properties javas = properties;
   TRY_ASSIGN(const kafka::ClientSecurity security, take_security(properties));
   if (!security.tls && !security.login) return properties;
-  TRY(try_login(security, bootstrap));
+  TRY(check_login(security, bootstrap));
   properties["security.protocol"] =
       fmt::format("{}{}", security.login ? "sasl_" : "", security.tls ? "ssl" : "plaintext");
   if (security.tls) {

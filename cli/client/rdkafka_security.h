@@ -8,7 +8,14 @@
 #include "base/config.h"
 #include "base/error.h"
 
+namespace penstock::kafka {
+struct ClientSecurity;
+}
+
 namespace penstock::cli {
+
+// Connects once if TLS or SASL is configured. An unreachable broker is no error. ERRORS: kPermissionDenied.
+base::Result<> check_login(const kafka::ClientSecurity& security, const std::string& bootstrap);
 
 // The properties with librdkafka's in place of Java's; as they are where they use librdkafka's already.
 // It logs in once by itself: librdkafka would try a login that is refused again and again.

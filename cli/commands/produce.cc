@@ -7,6 +7,7 @@
 #include "cli/framework/command.h"
 #include "cli/framework/interrupt.h"
 #include "cli/framework/refuse.h"
+#include "cli/producer/batch_sender.h"
 #include "cli/records/record_input.h"
 #include "cli/records/schema_options.h"
 
@@ -110,6 +111,18 @@ Result<Properties> read_producer_properties(const Options& options) {
   return validated_properties(ClientType::kProducer, options, std::move(properties));
 }
 
+Result<std::unique_ptr<producer::RecordProducer>> open_producer(const Options& options,
+                                                                producer::LineOutcomes& outcomes) {
+  TRY_ASSIGN(Properties properties, read_producer_properties(options));
+  properties.try_emplace("client.id", "console-producer");
+  TRY_ASSIGN(const auto bootstrap, bootstrap_of(options, properties));
+  TRY_ASSIGN(const auto property, producer::property_for_librdkafka(properties));
+  const auto open = property ? producer::open_rdkafka_producer : producer::open_batching_producer;
+  return open(
+      {.bootstrap = join(bootstrap), .properties = std::move(properties), .is_sync = options.has("sync")},
+      outcomes);
+}
+
 Result<int> run_produce(const Options& options) {
   auto topic = options.value("topic");
   if (!topic && !options.positional().empty()) topic = options.positional().front();
@@ -123,19 +136,18 @@ Result<int> run_produce(const Options& options) {
     return 1;
   }
   TRY(input);
-  TRY_ASSIGN(const Properties properties, read_producer_properties(options));
-  TRY_ASSIGN(const auto bootstrap, bootstrap_of(options, properties));
-  TRY_ASSIGN(const auto producer,
-             RecordProducer::open(join(bootstrap), properties, *topic, options.has("sync")));
+  producer::LineOutcomes outcomes(*topic);
+  TRY_ASSIGN(const auto sender, open_producer(options, outcomes));
   catch_interrupts();
-  const auto done = input->send_all(*producer);
-  if (!done) fmt::print(stderr, "ERROR {}\n", done.error().what());
-  producer->flush();
-  if (!done && input->is_json())
-    fmt::print(stderr, "ERROR Records written before the command stopped: {}\n", producer->written_count());
-  if (producer->failed_count() > 0)
-    fmt::print(stderr, "ERROR Lines that were not sent: {}\n", producer->failed_count());
-  return done && producer->failed_count() == 0 ? 0 : 1;
+  const Result<> read = input->send_all(*sender, outcomes);
+  if (!read) fmt::print(stderr, "ERROR {}\n", read.error().what());
+  const Result<> sent = sender->flush();
+  if (!sent) fmt::print(stderr, "ERROR {}\n", sent.error().what());
+  if ((!read || !sent) && input->is_json())
+    fmt::print(stderr, "ERROR Records written before the command stopped: {}\n", outcomes.written_count());
+  if (outcomes.failed_count() > 0)
+    fmt::print(stderr, "ERROR Lines that were not sent: {}\n", outcomes.failed_count());
+  return read && sent && outcomes.failed_count() == 0 ? 0 : 1;
 }
 
 }  // namespace

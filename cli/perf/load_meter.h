@@ -13,9 +13,6 @@
 
 namespace penstock::perf {
 
-// After Ctrl-C, a producer waits this long for its last acknowledgements.
-inline constexpr std::int64_t kStoppedWaitUs = 3'000'000;
-
 class LoadMeter {
  public:
   LoadMeter(const ProduceLoad& load, const ProduceReport& report)

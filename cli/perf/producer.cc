@@ -9,6 +9,7 @@
 #include "cli/framework/interrupt.h"
 #include "cli/perf/batch_producer.h"
 #include "cli/perf/load_meter.h"
+#include "cli/producer/batch_sender.h"
 
 namespace penstock::perf {
 
@@ -21,6 +22,7 @@ namespace {
 
 constexpr int kWaitMs = 100;  // Between looks at Ctrl-C.
 constexpr std::int64_t kRecordsPerPoll = 64;
+constexpr std::int64_t kStoppedWaitUs = producer::kInterruptedWait.count() * 1000;
 
 constexpr std::pair<const char*, const char*> kJavasDefaults[] = {
     {"client.id", "perf-producer-client"}, {"batch.size", "16384"},
@@ -185,7 +187,7 @@ ProduceResult ProducerRun::finish() {
 }  // namespace
 
 Result<ProduceResult> produce(const ProduceLoad& load, const ProduceReport& report) {
-  TRY_ASSIGN(const auto property, property_for_librdkafka(load.properties));
+  TRY_ASSIGN(const auto property, producer::property_for_librdkafka(load.properties));
   if (!property) return produce_in_batches(load, report);
   cli::report_client_error(
       fmt::format("Producing with librdkafka because of the property '{}'. It sends one partition per "

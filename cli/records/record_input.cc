@@ -22,6 +22,14 @@ namespace penstock::cli {
 
 using base::Result;
 
+namespace {
+
+std::unexpected<base::Error> interrupted_input() {
+  return base::fail(base::Errc::kCancelled, "Interrupted before the end of the input");
+}
+
+}  // namespace
+
 Result<RecordInput> RecordInput::of(const Options& options, const std::string& topic) {
   RecordInput input;
   TRY(allow_one(options, "reader-property,property"));
@@ -65,8 +73,8 @@ Result<> RecordInput::read_options(const Options& options) {
   return {};
 }
 
-Result<std::optional<InputRecord>> RecordInput::record_of(const LineSplitter::Line& line,
-                                                          std::int64_t number) {
+Result<> RecordInput::add_record(const LineSplitter::Line& line, std::int64_t number,
+                                 producer::RecordChunk& records) {
   const auto invalid = [number](std::string why) {
     if (why.contains("invalid literal")) why += "; put a string in double quotes";
     if (why.contains("end of input")) why += "; put each record on one line, as jq -c does";
@@ -76,7 +84,7 @@ Result<std::optional<InputRecord>> RecordInput::record_of(const LineSplitter::Li
   if (is_json()) {
     if (line.size > text.size()) return invalid(fmt::format("The line is longer than {} bytes", text.size()));
     if (text.starts_with(base::kByteOrderMark)) text.remove_prefix(base::kByteOrderMark.size());
-    if (base::trim(text).empty()) return std::nullopt;
+    if (base::trim(text).empty()) return {};
   }
   Result<InputRecord> record = is_whole_record_ ? read_record_json(text) : reader_.read(text, number);
   if (!record) return is_whole_record_ ? invalid(record.error().what()) : base::fail(record.error());
@@ -86,21 +94,29 @@ Result<std::optional<InputRecord>> RecordInput::record_of(const LineSplitter::Li
   if (common_.key) record->key = common_.key;
   for (const auto& header : common_.headers) record->headers.push_back(header);
   if (const Result<> encoded = encoder_.encode(*record); !encoded) return invalid(encoded.error().what());
-  return std::move(*record);
+  const auto bytes = [](const std::optional<std::string>& text) { return text.transform(base::as_bytes); };
+  headers_.clear();
+  for (const auto& [key, value] : record->headers) headers_.push_back({key, bytes(value)});
+  records.add({.tag = number,
+               .key = bytes(record->key),
+               .value = bytes(record->value),
+               .headers = headers_,
+               .timestamp = record->timestamp,
+               .partition = record->partition});
+  return {};
 }
 
-Result<> RecordInput::for_each_line(RecordProducer& producer, const LineVisitor& visit) const {
+Result<> RecordInput::for_each_line(std::size_t line_bytes_max, const LineVisitor& visit,
+                                    const ReadVisitor& after_read) const {
   constexpr std::size_t kReadBytes = 64 << 10;
   const bool prompts = ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
   std::string buffer(kReadBytes, '\0');
-  // JSON may be much longer than the record that it becomes.
-  LineSplitter lines(is_json() ? decode::kDecodedBytesMax : producer.record_bytes_max());
+  LineSplitter lines(line_bytes_max);
   std::int64_t number = 0;
   for (bool is_end = false; !is_end;) {
     // Ctrl-C is the usual way to stop typing, and Kafka's tool does not report it.
     if (is_interrupted() && (::isatty(STDIN_FILENO) == 1 || (is_kafka_tool_mode() && !is_json()))) break;
-    if (is_interrupted())
-      return base::fail(base::Errc::kCancelled, "Interrupted before the end of the input");
+    if (is_interrupted()) return interrupted_input();
     if (prompts) {
       print_out(">");
       (void)flush_output();
@@ -111,49 +127,67 @@ Result<> RecordInput::for_each_line(RecordProducer& producer, const LineVisitor&
     is_end = size == 0;
     lines.add(std::string_view(buffer).substr(0, static_cast<std::size_t>(size)));
     while (const auto line = lines.next(is_end)) TRY(visit(*line, ++number));
-    producer.poll();
+    if (!after_read() && !is_interrupted()) break;
   }
   return {};
 }
 
-Result<std::int64_t> RecordInput::check_file(RecordProducer& producer) {
+Result<std::optional<std::int64_t>> RecordInput::check_file(producer::RecordProducer& sender) {
   constexpr std::size_t kKeptBytesMax = 256 << 20;
   struct stat status{};
-  if (::fstat(STDIN_FILENO, &status) != 0 || !S_ISREG(status.st_mode)) return 0;
+  if (!is_json() || ::fstat(STDIN_FILENO, &status) != 0 || !S_ISREG(status.st_mode)) return 0;
   const off_t start = ::lseek(STDIN_FILENO, 0, SEEK_CUR);
-  std::deque<std::pair<InputRecord, std::int64_t>> kept;
+  std::deque<producer::RecordChunk> kept;
+  producer::RecordChunk records;
   std::size_t bytes = 0;
-  TRY(for_each_line(producer, [&](const LineSplitter::Line& line, std::int64_t number) -> Result<> {
-    TRY_ASSIGN(auto record, record_of(line, number));
-    bytes += line.size + sizeof(InputRecord);
-    if (record && bytes <= kKeptBytesMax) kept.emplace_back(std::move(*record), number);
-    return {};
+  std::int64_t last_line = 0;
+  std::int64_t last_kept_line = 0;
+  const auto add = [&](const LineSplitter::Line& line, std::int64_t number) {
+    last_line = number;
+    return add_record(line, number, records);
+  };
+  TRY(for_each_line(decode::kDecodedBytesMax, add, [&] {
+    bytes += records.size_bytes();
+    if (bytes <= kKeptBytesMax) {
+      kept.push_back(records);  // A copy has no spare capacity.
+      last_kept_line = last_line;
+    }
+    records.clear();
+    return true;
   }));
   if (is_interrupted())
     return base::fail(base::Errc::kCancelled, "Interrupted while checking standard input");
-  const bool has_all = bytes <= kKeptBytesMax;
+  const bool has_all = last_kept_line == last_line;
   if (!has_all && ::lseek(STDIN_FILENO, start, SEEK_SET) < 0)
     return base::fail(base::Error::from_errno(errno, "Failed to rewind standard input"));
-  const std::int64_t last = has_all ? INT64_MAX : kept.empty() ? 0 : kept.back().second;
-  for (; !kept.empty(); kept.pop_front()) producer.send(kept.front().first, kept.front().second);
-  return last;
+  for (; !kept.empty(); kept.pop_front()) {
+    if (is_interrupted()) return interrupted_input();
+    if (!sender.send(std::move(kept.front()))) return std::nullopt;
+  }
+  return has_all ? std::nullopt : std::optional(last_kept_line);
 }
 
-Result<> RecordInput::send_all(RecordProducer& producer) {
-  TRY_ASSIGN(const std::int64_t sent, is_json() ? check_file(producer) : 0);
-  if (sent == INT64_MAX) return {};
-  return for_each_line(producer, [&](const LineSplitter::Line& line, std::int64_t number) -> Result<> {
-    if (number <= sent) return {};
-    if (line.size > line.text.size() && !is_json()) {
-      producer.report_failure(
-          number, std::nullopt, line.size,
-          fmt::format("the line is longer than {} bytes (max.request.size)", line.text.size()));
-      return {};
-    }
-    TRY_ASSIGN(const auto record, record_of(line, number));
-    if (record) producer.send(*record, number);
+Result<> RecordInput::send_all(producer::RecordProducer& sender, producer::LineOutcomes& outcomes) {
+  TRY_ASSIGN(const std::optional<std::int64_t> sent, check_file(sender));
+  if (!sent) return {};
+  producer::RecordChunk records;
+  const auto add = [&, skipped = *sent](const LineSplitter::Line& line, std::int64_t number) -> Result<> {
+    if (number <= skipped) return {};
+    if (line.size <= line.text.size() || is_json()) return add_record(line, number, records);
+    outcomes.report_failure(
+        number, -1, static_cast<std::int64_t>(line.size),
+        fmt::format("the line is longer than {} bytes (max.request.size)", line.text.size()));
     return {};
-  });
+  };
+  const auto send = [&] {
+    const bool is_running = sender.send(records);
+    records.clear();
+    return is_running;
+  };
+  // JSON may be much longer than the record that it becomes.
+  Result<> done = for_each_line(is_json() ? decode::kDecodedBytesMax : sender.record_bytes_max(), add, send);
+  send();  // These are the lines before an invalid one.
+  return done;
 }
 
 }  // namespace penstock::cli

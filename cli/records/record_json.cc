@@ -136,8 +136,6 @@ base::Result<InputRecord> read_record_json(std::string_view line) {
   TRY_ASSIGN(record.key, read_part_bytes(json, kKeyNames, false));
   TRY_ASSIGN(record.value, read_part_bytes(json, kValueNames, true));
   TRY_ASSIGN(record.timestamp, read_integer_field<std::int64_t>(json, "timestamp", -1));
-  // librdkafka would replace it with the current time.
-  if (record.timestamp == 0) return refuse("the timestamp 0 cannot be written; remove or change the field");
   TRY_ASSIGN(record.partition, read_integer_field<std::int32_t>(json, "partition", 0));
   const JsonValue* headers = json.find("headers");
   if (headers == nullptr || headers->is_null()) return record;

@@ -145,7 +145,7 @@ Result<> TopicConsumer::reset_offset(const rd_kafka_message_t& error) {
 Result<KafkaMessage> TopicConsumer::poll(int timeout_ms) {
   const bool is_alone = !request_->group && !request_->partition && !request_->is_pattern;
   if (is_alone && monotonic_ms() >= look_again_ms_) TRY(look_for_partitions());
-  KafkaMessage message(rd_kafka_consumer_poll(handle_.get(), timeout_ms));
+  KafkaMessage message = resumer_.poll(handle_.get(), timeout_ms);
   if (!message) return message;
   if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR || message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
     positions_->advance(*message);

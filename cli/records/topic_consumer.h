@@ -11,6 +11,7 @@
 #include "cli/client/rdkafka_handle.h"
 #include "cli/records/consume_request.h"
 #include "cli/records/consumer_positions.h"
+#include "cli/records/fetch_resumer.h"
 
 namespace penstock::cli {
 
@@ -47,6 +48,7 @@ class TopicConsumer {
   std::unique_ptr<ConsumerPositions> positions_;
   KafkaHandle handle_;
   const ConsumeRequest* request_;
+  FetchResumer resumer_;
   std::int32_t assigned_ = 0;  // Partitions 0 to this, without a group.
   std::int64_t look_again_ms_ = 0;
 };

@@ -87,6 +87,24 @@ class CopyRecordsTest(unittest.TestCase):
                 for copy, record in zip(copied, sorted(records, key=lambda record: record["partition"])):
                     self.assertEqual(copy, record)
 
+    def test_records_survive_split_batches_and_librdkafka(self):
+        rng = random.Random(1)
+        records = [record for record in (random_record(rng) for _ in range(600)) if len(repr(record)) < 1500]
+        self.write("whole", records)
+        for topic, config, options in (("split", "max.message.bytes=2000", ""), ("rdkafka", "retention.ms=-1", "--request-required-acks 0")):
+            with self.subTest(topic):
+                self.shell(f"penstock topics create {topic} --partitions {PARTITIONS} --config {config} && "
+                           f"penstock consume whole --exit-at-end -o json | penstock produce {topic} -i json --keep-partitions {options}")
+                wait_until(lambda topic=topic: len(self.read(topic)) >= len(records), 60, "the records are stored")
+                self.assertEqual(self.read(topic), self.read("whole"))
+
+    def test_the_timestamp_0_is_written_or_refused(self):
+        create_topics(self.broker, ["epoch"], PARTITIONS)
+        line = '{"value": "v", "timestamp": 0}\n'
+        self.assertRegex(self.shell("penstock produce epoch -i json --request-required-acks 0", line, 1).stderr, "line 1: .*timestamp 0")
+        self.shell("penstock produce epoch -i json", line)
+        self.assertEqual(self.shell("penstock consume epoch --exit-at-end -o json | jq .timestamp").stdout, "0\n")
+
     def test_dead_letters_are_sent_back_with_new_timestamps(self):
         letter = {"key": b"k", "value": b"\0\0\0\0\x07\n\xff", "headers": [("error", b"timeout")]}
         self.write("orders-dlq", [{**letter, "timestamp": 5}])
@@ -100,7 +118,7 @@ class CopyRecordsTest(unittest.TestCase):
         create_topics(self.broker, ["checked"], PARTITIONS)
         for line, why in (('{"key": "k"}', "value is missing"), ('{"vaule": "v"}', "vaule"), ('{"value": {"id": 7}}', "--raw"),
                           ('{"valueBase64": "a*b="}', "base64"), ('{"value": "v", "timestamp": 1.5}', "timestamp"),
-                          ('{"value": "\\ud800"}', ""), ('{"value": "v"', ""), ('{"value": "v", "timestamp": 0}', "timestamp 0")):
+                          ('{"value": "\\ud800"}', ""), ('{"value": "v"', "")):
             with self.subTest(line):
                 done = self.shell("cat > bad.jsonl; penstock produce checked -i json < bad.jsonl",
                                   f'{{"value": "good"}}\n{line}\n', status=1)

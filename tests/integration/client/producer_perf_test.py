@@ -83,6 +83,20 @@ class ProducerPerfTest(unittest.TestCase):
         self.assertEqual(missing.returncode, 1)
         self.assertIn("no metadata after 200 ms", missing.stderr)
 
+    def test_the_console_producer_loses_nothing_when_a_leader_is_killed(self):
+        self.create("typed", "2:1:3")
+        command = [BIN / "penstock", "produce", "typed", "--bootstrap-server", self.cluster.bootstrap, "--batch-size", "200"]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as producer:
+            print(*range(20000), sep="\n", file=producer.stdin, flush=True)
+            wait_until(lambda: "offset 0" not in kcat(self.node, "-Q", "-t", "typed:0:-1", check=False).stdout, 60,
+                       "the first records are stored")
+            self.cluster.nodes[2].kill()
+            _, errors = producer.communicate("\n".join(map(str, range(20000, 30000))), timeout=120)
+        self.cluster.nodes[2].start()
+        self.assertEqual(producer.returncode, 0, errors)
+        wait_isr(self.node, "typed", {1, 2, 3})
+        self.assert_each_stored_once("typed", 30000)
+
     def test_no_record_is_lost_or_duplicated_when_a_leader_is_killed(self):
         self.create("failover", "3:1:2,3:2:1,2:1:3")
         command = self.command("failover", 20000, "--payload-monotonic", "--command-property", "batch.size=200",

@@ -1,4 +1,4 @@
-#include "cli/perf/accumulator.h"
+#include "cli/producer/accumulator.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,7 @@
 #include "kafka/hashing.h"
 #include "kafka/record.h"
 
-namespace penstock::perf {
+namespace penstock::producer {
 
 using kafka::ErrorCode;
 
@@ -14,9 +14,18 @@ namespace {
 
 // This is the most that a record without headers takes besides its key and value.
 constexpr std::int64_t kRecordOverheadBytesMax = 32;
+constexpr std::int64_t kHeaderOverheadBytesMax = 10;
 // The estimate of the compression ratio improves by this much for each batch, and worsens at once.
 constexpr double kCompressionRatioStep = 0.005;
 constexpr auto kEmptyBatchBytes = static_cast<std::int64_t>(kafka::kBatchHeaderBytes);
+
+std::int64_t encoded_bytes_max(const OutgoingRecord& record) {
+  const auto size = [](const std::optional<base::ByteSpan>& bytes) { return bytes ? std::ssize(*bytes) : 0; };
+  std::int64_t bytes = size(record.key) + size(record.value) + kRecordOverheadBytesMax;
+  for (const kafka::RecordHeader& header : record.headers)
+    bytes += std::ssize(header.key) + size(header.value) + kHeaderOverheadBytesMax;
+  return bytes;
+}
 
 }  // namespace
 
@@ -68,10 +77,10 @@ std::int32_t Accumulator::choose_partition() {
   return partition;
 }
 
-// A partition gets batch_bytes, and then up to as much again if that completes its open batch.
+// A partition gets one stride, and then up to as much again if that completes its open batch.
 std::int32_t Accumulator::sticky_partition() {
-  if (sticky_ >= 0 && (sticky_bytes_ < options_.batch_bytes ||
-                       (sticky_bytes_ < 2 * options_.batch_bytes && has_room(queues_[sticky_], 0))))
+  if (sticky_ >= 0 &&
+      (sticky_bytes_ < stride_bytes_ || (sticky_bytes_ < 2 * stride_bytes_ && has_room(queues_[sticky_], 0))))
     return sticky_;
   sticky_bytes_ = 0;
   sticky_ = choose_partition();
@@ -88,34 +97,47 @@ bool Accumulator::has_room(const Queue& queue, std::int64_t record_bytes) const 
          static_cast<double>(bytes) * compression_ratio_ < static_cast<double>(options_.batch_bytes);
 }
 
-Accumulator::Appended Accumulator::append(std::optional<base::ByteSpan> key, base::ByteSpan value,
-                                          std::int64_t created_us, std::int64_t wall_ms, base::MonoTime now) {
-  const std::int64_t record_bytes =
-      std::ssize(value) + (key ? std::ssize(*key) : 0) + kRecordOverheadBytesMax;
-  const std::int64_t alone_bytes = kEmptyBatchBytes + record_bytes;
-  if (alone_bytes > std::min(options_.request_bytes_max, options_.buffer_bytes)) return Appended::kTooLarge;
-  const bool is_keyed = key && !options_.ignores_keys;
-  const std::int32_t partition =
-      is_keyed ? kafka::partition_for_key(*key, static_cast<std::int32_t>(queues_.size()))
-               : sticky_partition();
+ProducerBatch* Accumulator::reserve(std::int32_t partition, std::int64_t record_bytes, base::MonoTime now) {
   Queue& queue = queues_[partition];
-  if (!has_room(queue, record_bytes)) {
-    const std::int64_t reserved = std::clamp(options_.batch_bytes, alone_bytes, options_.buffer_bytes);
-    is_buffer_full_ = reserved > options_.buffer_bytes - reserved_bytes_;
-    if (is_buffer_full_) return Appended::kBufferFull;
-    reserved_bytes_ += reserved;
-    if (!queue.batches.empty()) seal(*queue.batches.back());
-    queue.batches.push_back(std::make_unique<ProducerBatch>(
-        ProducerBatch{.partition = partition, .created_at = now, .reserved_bytes = reserved}));
-    queue.batches.back()->builder.emplace(kafka::RecordBatchOptions{
-        .compression = options_.compression, .compression_level = options_.compression_level});
+  ProducerBatch* batch = has_room(queue, record_bytes) ? queue.batches.back().get() : nullptr;
+  std::int64_t more = std::clamp(std::min(options_.reserved_bytes_min, options_.batch_bytes),
+                                 kEmptyBatchBytes + record_bytes, options_.buffer_bytes);
+  if (batch != nullptr) {
+    const std::int64_t bytes = static_cast<std::int64_t>(batch->builder->size_bytes()) + record_bytes;
+    more = std::max<std::int64_t>(std::min(bytes, options_.batch_bytes) - batch->reserved_bytes, 0);
   }
-  is_buffer_full_ = false;
-  ProducerBatch& batch = *queue.batches.back();
+  is_buffer_full_ = more > 0 && more > options_.buffer_bytes - reserved_bytes_;
+  if (is_buffer_full_) return nullptr;
+  if (batch == nullptr) {
+    if (!queue.batches.empty()) seal(*queue.batches.back());
+    queue.batches.push_back(
+        std::make_unique<ProducerBatch>(ProducerBatch{.partition = partition, .created_at = now}));
+    batch = queue.batches.back().get();
+    batch->builder.emplace(kafka::RecordBatchOptions{.compression = options_.compression,
+                                                     .compression_level = options_.compression_level});
+  }
+  batch->reserved_bytes += more;
+  reserved_bytes_ += more;
+  return batch;
+}
+
+Accumulator::Appended Accumulator::append(const OutgoingRecord& record, std::int64_t wall_ms,
+                                          base::MonoTime now) {
+  const std::int64_t record_bytes = encoded_bytes_max(record);
+  if (kEmptyBatchBytes + record_bytes > std::min(options_.request_bytes_max, options_.buffer_bytes))
+    return Appended::kTooLarge;
+  const auto partition_count = static_cast<std::int32_t>(queues_.size());
+  std::optional<std::int32_t> partition = record.partition;
+  if (partition && (*partition < 0 || *partition >= partition_count)) return Appended::kNoSuchPartition;
+  if (!partition && record.key && !options_.ignores_keys)
+    partition = kafka::partition_for_key(*record.key, partition_count);
+  ProducerBatch* reserved = reserve(partition ? *partition : sticky_partition(), record_bytes, now);
+  if (reserved == nullptr) return Appended::kBufferFull;
+  ProducerBatch& batch = *reserved;
   const std::size_t before = batch.builder->size_bytes();
-  batch.builder->append(wall_ms, key, value);
-  batch.stamps.push_back({.created_us = created_us, .value_bytes = std::ssize(value)});
-  if (!is_keyed) {
+  batch.builder->append(record.timestamp.value_or(wall_ms), record.key, record.value, record.headers);
+  batch.stamps.push_back(record.stamp());
+  if (!partition) {
     const double added = static_cast<double>(batch.builder->size_bytes() - before) * compression_ratio_;
     sticky_bytes_ += std::max<std::int64_t>(static_cast<std::int64_t>(added), 1);
   }
@@ -124,8 +146,10 @@ Accumulator::Appended Accumulator::append(std::optional<base::ByteSpan> key, bas
 
 ProducerBatch* Accumulator::next_to_send(const Queue& queue) const {
   const bool lacks_id = options_.is_idempotent && queue.producer_id == kafka::kNoProducerId;
+  const std::int64_t in_flight_max =
+      options_.is_idempotent && !queue.is_known_to_broker ? 1 : options_.in_flight_max;
   if (lacks_id || queue.is_recovering ||
-      queue.in_flight >= std::min(options_.in_flight_max, std::ssize(queue.batches)))
+      queue.in_flight >= std::min(in_flight_max, std::ssize(queue.batches)))
     return nullptr;
   return queue.batches[queue.in_flight].get();
 }
@@ -234,7 +258,7 @@ bool Accumulator::split(Queue& queue, const ProducerBatch& batch) {
         .base_sequence = batch.has_sequence ? kafka::increment_sequence(view->base_sequence(), begin)
                                             : kafka::kNoSequence});
     for (kafka::Record record; half->builder->count() < end - begin && cursor.next(record);)
-      half->builder->append(record.timestamp, record.key, record.value);
+      half->builder->append(record.timestamp, record.key, record.value, record.headers());
     if (!cursor.failed()) seal(*half);
     if (half->bytes) half->reserved_bytes = std::ssize(*half->bytes);
     return half;
@@ -251,6 +275,7 @@ bool Accumulator::split(Queue& queue, const ProducerBatch& batch) {
 
 void Accumulator::finish(Queue& queue, const ProducerBatch& batch, ErrorCode error) {
   if (error != ErrorCode::kNone && batch.has_sequence) queue.has_sequence_gap = queue.is_recovering = true;
+  queue.is_known_to_broker |= error == ErrorCode::kNone;
   reserved_bytes_ -= batch.reserved_bytes;
   on_done_(batch, error);
   queue.batches.erase(std::ranges::find(queue.batches, &batch, &std::unique_ptr<ProducerBatch>::get));
@@ -264,6 +289,7 @@ void Accumulator::recover(Queue& queue) {
   if (!std::exchange(queue.has_sequence_gap, false)) return;
   for (const auto& batch : queue.batches) batch->has_sequence = false;
   queue.next_sequence = 0;
+  queue.is_known_to_broker = false;
   if (queue.epoch.value() < INT16_MAX - 1) {
     queue.epoch = kafka::ProducerEpoch(static_cast<std::int16_t>(queue.epoch.value() + 1));
   } else {
@@ -281,4 +307,13 @@ void Accumulator::expire(base::MonoTime now) {
   }
 }
 
-}  // namespace penstock::perf
+std::vector<RecordStamp> Accumulator::pending() const {
+  std::vector<RecordStamp> stamps;
+  for (const Queue& queue : queues_) {
+    for (const auto& batch : queue.batches)
+      stamps.insert(stamps.end(), batch->stamps.begin(), batch->stamps.end());
+  }
+  return stamps;
+}
+
+}  // namespace penstock::producer

@@ -3,20 +3,23 @@
 // A broker is due when one of its partitions has a batch that is full or has lingered. A request then takes
 // the next batch of every partition that the broker leads. After a failure, a partition waits for its other
 // requests and then resends in order, with the same sequence numbers. A batch that is too large for the
-// topic is split in half until it fits.
+// topic is split in half until it fits. A broker may accept any sequence number from a producer that it does
+// not know, so an idempotent partition sends one batch at a time until one is acknowledged.
 //
 // Threads: one. It is deterministic: the time and the random source are passed in.
-// Bounds:  each new batch counts at least batch_bytes against buffer_bytes. None stays beyond
-//          delivery_timeout unless its partition has a request in flight.
+// Bounds:  each batch counts against buffer_bytes. None stays beyond delivery_timeout unless its partition
+//          has a request in flight.
 // Source:  the documented behavior of Kafka's producer configs; KIP-98, KIP-126, KIP-360 and KIP-794.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "base/clock.h"
@@ -25,11 +28,14 @@
 #include "kafka/record_batch_builder.h"
 #include "kafka/records_ref.h"
 
-namespace penstock::perf {
+namespace penstock::producer {
 
 // The defaults are those of Java's producer.
 struct BatchingOptions {
   std::int64_t batch_bytes = 16384;
+  // Java uses batch_bytes for these two, which is their upper bound.
+  std::int64_t reserved_bytes_min = INT64_MAX;  // A batch takes at least this much of the buffer.
+  std::int64_t stride_bytes = INT64_MAX;  // Records without a key move to another partition after this much.
   std::int64_t buffer_bytes = 32 << 20;
   std::int64_t request_bytes_max = 1 << 20;
   std::int64_t in_flight_max = 5;
@@ -44,9 +50,27 @@ struct BatchingOptions {
   bool is_adaptive = true;  // Records without a key prefer partitions with short queues.
 };
 
+// This identifies a record when its outcome is reported. The size of a null key or value is -1.
 struct RecordStamp {
-  std::int64_t created_us = 0;
-  std::int64_t value_bytes = 0;
+  std::int64_t tag = 0;
+  std::int32_t key_bytes = -1;
+  std::int32_t value_bytes = -1;
+};
+
+// It borrows its bytes.
+struct OutgoingRecord {
+  std::int64_t tag = 0;  // Its meaning is up to the caller.
+  std::optional<base::ByteSpan> key{};
+  std::optional<base::ByteSpan> value{};
+  std::span<const kafka::RecordHeader> headers{};
+  std::optional<std::int64_t> timestamp{};
+  std::optional<std::int32_t> partition{};
+
+  RecordStamp stamp() const {
+    return {.tag = tag,
+            .key_bytes = key ? static_cast<std::int32_t>(key->size()) : -1,
+            .value_bytes = value ? static_cast<std::int32_t>(value->size()) : -1};
+  }
 };
 
 struct ProducerBatch {
@@ -75,10 +99,9 @@ class Accumulator {
   bool needs_producer_id() const { return needs_producer_id_; }
   void set_producer_id(kafka::ProducerId id, kafka::ProducerEpoch epoch);
 
-  enum class Appended : std::uint8_t { kYes, kBufferFull, kTooLarge };
-  // REQUIRES: set_leaders() has named a partition.
-  Appended append(std::optional<base::ByteSpan> key, base::ByteSpan value, std::int64_t created_us,
-                  std::int64_t wall_ms, base::MonoTime now);
+  enum class Appended : std::uint8_t { kYes, kBufferFull, kTooLarge, kNoSuchPartition };
+  // `wall_ms` is for a record without a timestamp. REQUIRES: set_leaders() has named a partition.
+  Appended append(const OutgoingRecord& record, std::int64_t wall_ms, base::MonoTime now);
   // No batch lingers from now on.
   void flush() { is_flushing_ = true; }
   bool is_empty() const { return reserved_bytes_ == 0; }
@@ -91,6 +114,8 @@ class Accumulator {
   void complete(ProducerBatch& batch, kafka::ErrorCode error, base::MonoTime now);
   // Fails the batches that are older than delivery_timeout and not in flight.
   void expire(base::MonoTime now);
+  // Returns the records whose outcome has not been reported.
+  std::vector<RecordStamp> pending() const;
 
  private:
   struct Queue {
@@ -99,6 +124,7 @@ class Accumulator {
     std::int64_t in_flight = 0;  // Unless the queue is recovering, these are its first batches.
     bool is_recovering = false;  // Nothing is sent until nothing is in flight.
     bool has_sequence_gap = false;
+    bool is_known_to_broker = false;  // A batch of this epoch has been acknowledged.
     base::MonoTime retry_at{};
     kafka::ProducerId producer_id = kafka::kNoProducerId;
     kafka::ProducerEpoch epoch = kafka::kNoProducerEpoch;
@@ -112,6 +138,8 @@ class Accumulator {
   std::int32_t sticky_partition();
   std::int32_t choose_partition();
   bool has_room(const Queue& queue, std::int64_t record_bytes) const;
+  // Returns the batch that takes a record of this size, or null if the buffer is full.
+  ProducerBatch* reserve(std::int32_t partition, std::int64_t record_bytes, base::MonoTime now);
   ProducerBatch* next_to_send(const Queue& queue) const;
   void seal(ProducerBatch& batch);
   void assign_sequence(Queue& queue, ProducerBatch& batch) const;
@@ -120,6 +148,7 @@ class Accumulator {
   void recover(Queue& queue);
 
   const BatchingOptions options_;
+  const std::int64_t stride_bytes_ = std::min(options_.stride_bytes, options_.batch_bytes);
   base::Random& random_;
   const OnDone on_done_;
   std::deque<Queue> queues_;
@@ -133,4 +162,4 @@ class Accumulator {
   bool is_flushing_ = false;
 };
 
-}  // namespace penstock::perf
+}  // namespace penstock::producer

@@ -1,11 +1,11 @@
-#include "cli/perf/accumulator.h"
+#include "cli/producer/accumulator.h"
 
 #include <gtest/gtest.h>
 
-#include "cli/perf/batch_producer.h"
+#include "cli/producer/batch_sender.h"
 #include "kafka/hashing.h"
 
-namespace penstock::perf::accumulator_test {
+namespace penstock::producer::accumulator_test {
 namespace {
 
 using base::milliseconds;
@@ -26,7 +26,7 @@ class AccumulatorTest : public ::testing::Test {
   Appended append(int records = 1, std::size_t bytes = 1024, std::optional<base::ByteSpan> key = {}) {
     const base::Bytes value(bytes, 'x');
     Appended last = Appended::kYes;
-    for (int i = 0; i < records; ++i) last = accumulator_->append(key, value, 0, 0, now_);
+    for (int i = 0; i < records; ++i) last = accumulator_->append({.key = key, .value = value}, 0, now_);
     return last;
   }
   std::vector<ProducerBatch*> drain(std::int32_t broker = kBroker) {
@@ -35,6 +35,15 @@ class AccumulatorTest : public ::testing::Test {
   ProducerBatch& one() { return *drain().at(0); }
   void complete(ProducerBatch& batch, ErrorCode error = ErrorCode::kNone) {
     accumulator_->complete(batch, error, now_);
+  }
+  // Has one record of each partition acknowledged, after which it can have several batches in flight.
+  void introduce(const std::vector<std::int32_t>& partitions = {0}) {
+    for (const std::int32_t partition : partitions) {
+      accumulator_->append({.partition = partition}, 0, now_);
+      now_ += milliseconds(5);
+      complete(one());
+    }
+    acknowledged_ = 0;
   }
   // Returns the batch's producer epoch and base sequence.
   static std::pair<int, int> state_of(const ProducerBatch& batch) {
@@ -51,13 +60,14 @@ class AccumulatorTest : public ::testing::Test {
 
 TEST_F(AccumulatorTest, ABatchIsSentWhenItIsFullHasLingeredOrIsFlushed) {
   open({});
+  introduce();
   append(15);
   EXPECT_TRUE(drain().empty());
   append();
   EXPECT_EQ(one().stamps.size(), 15U);
   EXPECT_EQ(accumulator_->due(kBroker), now_ + milliseconds(5));
   now_ += milliseconds(5);
-  EXPECT_EQ(state_of(one()), std::pair(0, 15));
+  EXPECT_EQ(state_of(one()), std::pair(0, 16));
   append();
   accumulator_->flush();
   EXPECT_EQ(one().stamps.size(), 1U);
@@ -65,6 +75,7 @@ TEST_F(AccumulatorTest, ABatchIsSentWhenItIsFullHasLingeredOrIsFlushed) {
 
 TEST_F(AccumulatorTest, ARequestHasOneBatchOfEachPartitionOfItsBroker) {
   open({}, {kBroker, 2, kBroker, -1});
+  introduce({0, 2});
   append(3000);
   const auto batches = drain();
   ASSERT_EQ(batches.size(), 2U);
@@ -99,6 +110,7 @@ TEST_F(AccumulatorTest, AKeyHasJavasPartitionEvenWithoutALeader) {
 
 TEST_F(AccumulatorTest, TheRequestSizeLimitStarvesNoPartition) {
   open({.request_bytes_max = 20'000}, {kBroker, kBroker});
+  introduce({0, 1});
   append(600);
   for (const int partition : {0, 1, 0}) {
     const auto batches = drain();
@@ -119,6 +131,7 @@ TEST_F(AccumulatorTest, AFullBufferEndsTheLingerAndTakesRecordsAfterAnAcknowledg
 
 TEST_F(AccumulatorTest, RetriesKeepTheirOrderAndTheirSequenceNumbers) {
   open({.batch_bytes = 0});
+  introduce();
   append(3);
   ProducerBatch& first = one();
   ProducerBatch& second = one();
@@ -126,7 +139,7 @@ TEST_F(AccumulatorTest, RetriesKeepTheirOrderAndTheirSequenceNumbers) {
   now_ += milliseconds(100);
   EXPECT_TRUE(drain().empty()) << "the second batch is still in flight";
   complete(second, ErrorCode::kOutOfOrderSequenceNumber);
-  for (const int sequence : {0, 1, 2}) EXPECT_EQ(state_of(one()), std::pair(0, sequence));
+  for (const int sequence : {1, 2, 3}) EXPECT_EQ(state_of(one()), std::pair(0, sequence));
   complete(first, ErrorCode::kDuplicateSequenceNumber);
   EXPECT_EQ(acknowledged_, 1);
   EXPECT_EQ(failed_, 0);
@@ -134,6 +147,7 @@ TEST_F(AccumulatorTest, RetriesKeepTheirOrderAndTheirSequenceNumbers) {
 
 TEST_F(AccumulatorTest, ARefusedBatchStartsANewEpoch) {
   open({.batch_bytes = 0});
+  introduce();
   append(2);
   ProducerBatch& first = one();
   ProducerBatch& second = one();
@@ -183,6 +197,28 @@ TEST_F(AccumulatorTest, BatchSizeAppliesToCompressedBytes) {
   EXPECT_GT(records, 45U);
 }
 
+TEST_F(AccumulatorTest, NoBatchCanOvertakeTheFirstOfItsPartition) {
+  open({.batch_bytes = 0});
+  append(3);
+  ProducerBatch& first = one();
+  EXPECT_TRUE(drain().empty());
+  complete(first);
+  for (const int sequence : {1, 2}) EXPECT_EQ(state_of(one()), std::pair(0, sequence));
+}
+
+TEST_F(AccumulatorTest, LargeBatchesOfManyPartitionsShareTheBuffer) {
+  open({.batch_bytes = 1 << 19, .reserved_bytes_min = 1000, .buffer_bytes = 1 << 20},
+       std::vector<std::int32_t>(500, kBroker));
+  for (std::int32_t partition = 0; partition < 500; ++partition)
+    ASSERT_EQ(accumulator_->append({.partition = partition}, 0, now_), Appended::kYes);
+  EXPECT_EQ(accumulator_->append({.partition = 500}, 0, now_), Appended::kNoSuchPartition);
+  const base::Bytes value(10'000, 'x');
+  int count = 0;
+  while (accumulator_->append({.value = value, .partition = count % 4}, 0, now_) == Appended::kYes) ++count;
+  EXPECT_EQ(count, 55) << "a growing batch counts against the buffer";
+  EXPECT_EQ(accumulator_->pending().size(), 555U);
+}
+
 TEST(PropertyForLibrdkafka, NamesWhatTheBatchProducerLacks) {
   EXPECT_EQ(*property_for_librdkafka({{"acks", "1"}, {"linger.ms", "0"}, {"group.id", "g"}}), std::nullopt);
   EXPECT_EQ(*property_for_librdkafka({{"acks", "0"}}), "acks=0");
@@ -191,4 +227,4 @@ TEST(PropertyForLibrdkafka, NamesWhatTheBatchProducerLacks) {
 }
 
 }  // namespace
-}  // namespace penstock::perf::accumulator_test
+}  // namespace penstock::producer::accumulator_test

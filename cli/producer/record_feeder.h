@@ -1,0 +1,37 @@
+// Moves records from a source to an accumulator, for as long as that has space.
+//
+// Lifetime: the source and the accumulator outlive it.
+// Threads:  one.
+#pragma once
+
+#include <optional>
+
+#include "cli/producer/record_source.h"
+
+namespace penstock::producer {
+
+class RecordFeeder {
+ public:
+  RecordFeeder(RecordSource& source, Accumulator& accumulator, std::optional<base::milliseconds> wait_max)
+      : source_(source), accumulator_(accumulator), wait_max_(wait_max) {}
+
+  // Returns when it has more to do, or MonoTime::max() if only an event can change that.
+  base::MonoTime feed(base::MonoTime now, std::int64_t wall_ms);
+
+  bool has_ended() const { return has_ended_; }
+  // Returns the record that has left the source, and waits for buffer space.
+  const std::optional<OutgoingRecord>& waiting() const { return waiting_; }
+
+ private:
+  // Returns false if the record has to wait.
+  bool place(const OutgoingRecord& record, base::MonoTime now, std::int64_t wall_ms);
+
+  RecordSource& source_;
+  Accumulator& accumulator_;
+  const std::optional<base::milliseconds> wait_max_;
+  std::optional<OutgoingRecord> waiting_;
+  base::MonoTime waiting_since_{};
+  bool has_ended_ = false;
+};
+
+}  // namespace penstock::producer

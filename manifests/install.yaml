@@ -238,6 +238,27 @@ subjects:
   name: penstock-operator
   namespace: penstock-system
 ---
+# The operator's metrics name topics and users. Like the brokers' metrics, they are open only to the operator's namespace and to
+# labeled namespaces. The kubelet's probes come from the pod's node, which no NetworkPolicy restricts.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: penstock-operator
+  namespace: penstock-system
+  labels:
+    app.kubernetes.io/name: penstock-operator
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: penstock-operator
+  policyTypes: [Ingress]
+  ingress:
+  - from:
+    - namespaceSelector:
+        matchLabels:
+          penstock.dev/collects-metrics: "true"
+    - podSelector: {}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:

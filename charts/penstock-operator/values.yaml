@@ -87,6 +87,11 @@ podDisruptionBudget:
   # 1.
   create: false
 
+networkPolicy:
+  # Create a NetworkPolicy that opens the operator's metrics only to its own namespace, and to namespaces with the label
+  # penstock.dev/collects-metrics=true.
+  create: true
+
 monitoring:
   podMonitor:
     # Create Prometheus Operator PodMonitors for the operator and for all KafkaClusters in the watched namespaces.

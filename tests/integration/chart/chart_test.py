@@ -9,6 +9,8 @@ import subprocess
 import tempfile
 import unittest
 
+import yaml
+
 CHART = pathlib.Path(__file__).resolve().parents[3] / "charts/penstock-operator"
 HOME = os.environ.get("PENSTOCK_NODE_HOME", "/var/lib/penstock-node")
 HELM = shutil.which("helm") or shutil.which("helm", path=f"{HOME}/bin")
@@ -138,6 +140,15 @@ class ChartTest(unittest.TestCase):
             self.assertNotIn(not_there, objects[name])
         mistyped = {"monitoring": {"rules": {"create": True, "without": ["PenstockDiskSlo"]}}}
         self.assertIn("unknown alert PenstockDiskSlo", helm(["template", "x"], mistyped, "--kube-version=1.34.0", check=False).stderr)
+
+    def test_the_operator_has_the_network_policy_of_the_manifests(self):
+        manifest = yaml.safe_load_all((CHART.parents[1] / "manifests/install.yaml").read_text())
+        wanted = next(one["spec"] for one in manifest if one["kind"] == "NetworkPolicy")
+        for values in ({}, {"networkPolicy": None}):
+            objects = render(values)
+            policy, deployment = (yaml.safe_load(objects[f"{kind}/x-penstock-operator"])["spec"] for kind in ("NetworkPolicy", "Deployment"))
+            self.assertEqual(policy, {**wanted, "podSelector": deployment["selector"]})
+        self.assertNotIn("NetworkPolicy/x-penstock-operator", render({"networkPolicy": {"create": False}}))
 
     def test_the_registry_is_replaced_and_the_path_stays(self):
         for repository, wanted in (("localhost/penstock", "r/penstock"), ("penstock", "r/penstock"),

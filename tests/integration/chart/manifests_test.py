@@ -4,9 +4,11 @@ import pathlib
 import re
 import unittest
 
+import yaml
+
 MANIFESTS = pathlib.Path(__file__).resolve().parents[3] / "manifests"
 # Deleting an object of one of these kinds deletes no other object, except for the operator's own pods.
-HARMLESS_KINDS = {"ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding", "ServiceAccount", "Deployment"}
+HARMLESS_KINDS = {"ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding", "ServiceAccount", "Deployment", "NetworkPolicy"}
 
 
 def kinds(name):
@@ -18,6 +20,15 @@ class ManifestsTest(unittest.TestCase):
         for name in ("install.yaml", "install-namespaced.yaml"):
             self.assertIn("Deployment", kinds(name))
             self.assertEqual(set(kinds(name)) - HARMLESS_KINDS, set(), name)
+
+    def test_the_operators_metrics_are_open_only_to_its_namespace_and_to_labeled_ones(self):
+        for name in ("install.yaml", "install-namespaced.yaml"):
+            objects = {one["kind"]: one for one in yaml.safe_load_all((MANIFESTS / name).read_text())}
+            policy, deployment = objects["NetworkPolicy"], objects["Deployment"]
+            self.assertEqual(policy["metadata"]["namespace"], deployment["metadata"]["namespace"])
+            peers = [{"namespaceSelector": {"matchLabels": {"penstock.dev/collects-metrics": "true"}}}, {"podSelector": {}}]
+            self.assertEqual(policy["spec"], {"podSelector": deployment["spec"]["selector"], "policyTypes": ["Ingress"],
+                                              "ingress": [{"from": peers}]})
 
     def test_the_image_is_named_only_where_kustomize_replaces_it(self):
         for name in ("install.yaml", "install-namespaced.yaml"):

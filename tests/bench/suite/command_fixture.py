@@ -40,6 +40,7 @@ class Fixture:
         self.environment.pop("KUBECONFIG", None)
         self.topics = [f"topic-{number}" for number in range(TOPICS * scale)]
         self.add_records()
+        self.add_described_record()
         self.add_groups_and_users()
         self.write_manifests()
 
@@ -64,6 +65,14 @@ class Fixture:
         status_topic(self.source, "connect-status",
                      *((f"status-connector-c{number}", status("FAILED", TRACE)) for number in range(RESOURCES * self.scale)))
 
+    def add_described_record(self) -> None:
+        names = [f"field{number}" for number in range(RESOURCES * self.scale)]
+        schema = {"type": "record", "name": "Described", "fields": [{"name": name, "type": "int"} for name in names]}
+        (self.directory / "described.avsc").write_text(json.dumps(schema))
+        (self.directory / "described.json").write_text(json.dumps(dict.fromkeys(names, 1)) + "\n")
+        create_topics(self.source, ["described"])
+        self.shell("penstock produce described --value-schema described.avsc < described.json")
+
     def add_groups_and_users(self) -> None:
         for number in range(GROUPS * self.scale):
             commit(self.source, f"group-{number}", self.topics[number], dict.fromkeys(range(PARTITIONS), 0))
@@ -79,6 +88,10 @@ class Fixture:
                            for number in range(RESOURCES * self.scale))
         (self.directory / "topics.yaml").write_text(topics("penstock.dev/v1alpha1", "{clusterRef: {name: demo}, partitions: 1}"))
         (self.directory / "strimzi.yaml").write_text(topics("kafka.strimzi.io/v1beta2", "{partitions: 1, replicas: 1}"))
+        provisioned = [{"name": f"t{number}", "partitions": 1} for number in range(RESOURCES * self.scale)]
+        (self.directory / "bitnami.yaml").write_text(json.dumps({"provisioning": {"enabled": True, "topics": provisioned}}))
+        deletions = [{"topic": "new", "partition": index, "offset": -1} for index in range(TOPICS * self.scale)]
+        (self.directory / "deletions.json").write_text(json.dumps({"version": 1, "partitions": deletions}))
 
     def add_mirror(self) -> None:
         self.shell("penstock mirror create copy --bootstrap-server $COPY --source $SOURCE --topics 'wide,topic-*'")

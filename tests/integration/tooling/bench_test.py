@@ -45,6 +45,11 @@ class BenchTest(unittest.TestCase):
         self.assertRegex(table, r"\(`replicas`\) \| [\d.,]+ \| [\d.,]+ \([\d.,-]+\) \| [\d.]+ \|")
         self.assertEqual(list(self.directory.iterdir()), [])
 
+    def test_every_command_verb_and_route_is_timed_or_has_a_reason(self):
+        check = "import commands; commands.NOT_TIMED.pop('console'); print(*commands.coverage_problems(), sep='\\n')"
+        problems = run(["env", "-C", TESTS / "bench", f"PENSTOCK_BIN={BIN}", sys.executable, "-B", "-c", check]).stdout
+        self.assertEqual(problems, "console is neither timed nor listed in NOT_TIMED\n")
+
     def small_row(self, *options):
         return [sys.executable, TESTS / "bench/run.py", "--quick", "--systems", "penstock", "--rows", "small", "--seconds", "0.1",
                 "--directory", self.directory, *options]

@@ -33,8 +33,14 @@ class Resources(OfTheOperator):
         self.assertEqual((told["status"], told["reason"]), ("True", finding["reason"]))
         self.assertIn(finding["summary"], told["message"])
 
+        # The first disk forecast, and the assessment that counts the new topic, are due at about the same time as the condition.
+        def settled():
+            cluster = self.api(CLUSTER)
+            at_risk = cluster["status"].get("faultTolerance", {}).get("nodes", {}).get("examples", [])
+            return "diskForecast" in cluster["status"] and "orders-0" in at_risk and cluster
+        before = wait_until(settled, 2 * SECONDS, "the operator has measured the cluster")
+
         # Who does not get to the brokers is told by the operator; and nothing is written while all stays as it is.
-        before = self.api(CLUSTER)
         config = self.home / "client.properties"
         config.write_text("security.protocol=SSL\n")
         for _ in range(6):

@@ -18,6 +18,7 @@
 #include "cli/topics/topic_admin.h"
 #include "cli/view/json.h"
 #include "kafka/client/configs.h"
+#include "operator/doctor/rules/cluster_state.h"
 
 namespace penstock::cli {
 
@@ -38,6 +39,10 @@ view::ClusterQuery whole_query(std::optional<Names> topics, base::Duration patie
           .patience = patience};
 }
 
+void add_hint(Answer& answer, const std::string& line) {
+  answer.hint += (answer.hint.empty() ? "" : "\n") + line;
+}
+
 // ERRORS: about the first that is missing or forbidden.
 Task<Result<view::Cluster>> read_named_topics(Asked asked, view::ClusterQuery query) {
   const Names names = *query.topics;
@@ -52,11 +57,19 @@ Task<Result<view::Cluster>> read_named_topics(Asked asked, view::ClusterQuery qu
   co_return cluster;
 }
 
+// Returns an answer that says what was not read, and why the health that the metadata shows may be outdated.
+Answer answer_with_caveats(const view::Cluster& cluster) {
+  const std::vector<std::string> caveats = diagnosis::metadata_caveats(cluster);
+  Answer answer{.json = {{"topics", json::array()}, {"state", caveats}}, .gaps = cluster.gaps};
+  for (const std::string& caveat : caveats) add_hint(answer, printable(caveat) + ".");
+  return answer;
+}
+
 Task<Result<Answer>> list_topics_verb(Asked asked) {
   const Names& patterns = asked.options.positional();
-  CO_TRY_ASSIGN(view::Cluster cluster,
+  CO_TRY_ASSIGN(const view::Cluster cluster,
                 co_await view::read_cluster(asked.admin, whole_query({}, asked.patience)));
-  Answer answer{.json = {{"topics", json::array()}}, .gaps = std::move(cluster.gaps)};
+  Answer answer = answer_with_caveats(cluster);
   Columns table({"NAME", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE", "HEALTH"});
   const bool only_unhealthy = asked.options.has("unhealthy");
   bool has_any = false;
@@ -77,8 +90,8 @@ Task<Result<Answer>> list_topics_verb(Asked asked) {
   }
   answer.text = table.text();
   if (!has_any && patterns.empty() && !only_unhealthy)
-    answer.hint = fmt::format("No topics found that you are authorized to see. To create one, run {}.",
-                              command_line("topics create NAME"));
+    add_hint(answer, fmt::format("No topics found that you are authorized to see. To create one, run {}.",
+                                 command_line("topics create NAME")));
   co_return answer;
 }
 
@@ -109,7 +122,7 @@ Task<Result<Answer>> describe_topics(Asked asked) {
                 co_await read_named_topics(asked, whole_query(names, asked.patience)));
   const auto configs = co_await view::read_configs(
       asked.admin, {.names = names, .patience = asked.patience, .without_defaults = true});
-  Answer answer{.gaps = cluster.gaps};
+  Answer answer = answer_with_caveats(cluster);
   for (std::size_t i = 0; i < names.size(); ++i) {
     const view::Topic& topic = *cluster.topic(names[i]);
     if (configs[i].error) view::add_gap(answer.gaps, {"configs", {}, *configs[i].error});
@@ -117,9 +130,10 @@ Task<Result<Answer>> describe_topics(Asked asked) {
     json one = view::json_of(topic);
     one["configs"] = configs_json(configs[i]);
     answer.json["topics"].push_back(std::move(one));
-    if (topic.health() >= view::Health::kUnknown)
-      answer.hint = fmt::format("Run {} to check for unavailable brokers.", command_line("brokers list"));
   }
+  if (std::ranges::any_of(cluster.topics,
+                          [](const view::Topic& one) { return one.health() >= view::Health::kUnknown; }))
+    add_hint(answer, fmt::format("Run {} to check for unavailable brokers.", command_line("brokers list")));
   co_return answer;
 }
 

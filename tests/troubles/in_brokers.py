@@ -1,7 +1,8 @@
 """Brokers, the quorum, and replicas."""
+import json
 import signal
 
-from penstock import wait_until
+from penstock import BIN, run, wait_until
 from ports import free_port
 from ward import COMBINED, SECONDS, Ward, ask, records
 
@@ -65,19 +66,31 @@ class Quorum(Ward):
     def wait_without_controller(self):
         wait_until(lambda: not any(node.is_active_controller() for node in self.cluster.running()), SECONDS, "nobody leads")
 
+    def expect_unknown_topic_health(self):
+        for verb in "list", "describe":
+            command = [BIN / "penstock", "topics", verb, "orders", "--bootstrap-server", self.node.bootstrap]
+            told = json.loads(run([*command, "-o", "json"]).stdout)
+            self.assertEqual([topic["health"] for topic in told["topics"]], ["unknown"], told)
+            self.assertRegex("\n".join(told["state"]), "quorum has no leader.*\nThe state of the partitions is unknown")
+        self.assertIn(told["state"][1], run(command).stderr)
+
     def test_no_quorum(self):
         self.start(APART)
+        self.create("orders", "1")
         self.nodes[7].kill()
         self.nodes[8].kill()
         self.wait_without_controller()
         self.expect("NoQuorum", "cluster", report=self.doctor("--timeout", 3))
+        self.expect_unknown_topic_health()
 
     def test_two_of_three_nodes_are_killed(self):
         self.start(3)
+        self.create("orders", "1")
         self.nodes[2].kill()
         self.nodes[3].kill()
         self.wait_without_controller()
         self.expect("BrokerDown", "broker 2", "NoQuorum", report=self.doctor("--timeout", 3))
+        self.expect_unknown_topic_health()
 
     def test_controller_is_away(self):
         self.start(APART)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -16,6 +17,7 @@ namespace penstock::diagnosis {
 namespace {
 
 constexpr const char* kStaleMetadata = "the brokers' metadata is not updated without an active controller";
+constexpr const char* kMayNotDescribeCluster = "this user is not authorized to describe the cluster";
 
 void count_partition(view::Health health, PartitionCounts& counts) {
   counts.offline += health == view::Health::kOffline;
@@ -31,6 +33,16 @@ void doubt_partitions(ClusterState& state, const std::string& why) {
     state.partitions = std::unexpected(why);
 }
 
+// Returns why the partitions may not be as the metadata describes them.
+std::optional<std::string> why_stale(const view::Cluster& cluster) {
+  if (cluster.lacks_controller) return kStaleMetadata;
+  for (const view::Topic& topic : cluster.topics) {
+    if (std::ranges::any_of(topic.partitions, &view::Partition::is_stale))
+      return "the metadata lists replicas as in sync whose brokers do not respond";
+  }
+  return std::nullopt;
+}
+
 std::string hidden_topics_text(std::int64_t count) {
   return "this user is not authorized to describe " + counted(count, "topic");
 }
@@ -42,8 +54,7 @@ ClusterState ClusterState::unknown(const std::string& why) {
 }
 
 ClusterState state_of(const view::Cluster& cluster) {
-  ClusterState state{.has_controller =
-                         std::unexpected("this user is not authorized to describe the cluster")};
+  ClusterState state{.has_controller = std::unexpected(kMayNotDescribeCluster)};
   std::set<std::string_view> hidden;
   for (const view::Broker& broker : cluster.brokers) {
     if (broker.is_down()) state.down_brokers->push_back(broker.id);
@@ -56,16 +67,11 @@ ClusterState state_of(const view::Cluster& cluster) {
   if (const auto gap = std::ranges::find(cluster.gaps, "quorum", &view::Gap::what); gap != cluster.gaps.end())
     state.has_controller =
         cluster.lacks_controller ? Observed<bool>(false) : std::unexpected(gap->why.what());
-  bool is_stale = false;
   for (const view::Topic& topic : cluster.topics) {
-    for (const view::Partition& partition : topic.partitions) {
+    for (const view::Partition& partition : topic.partitions)
       count_partition(topic.health_of(partition), *state.partitions);
-      is_stale |= partition.is_stale;
-    }
   }
-  if (cluster.lacks_controller) doubt_partitions(state, kStaleMetadata);
-  if (is_stale)
-    doubt_partitions(state, "the metadata lists replicas as in sync whose brokers do not respond");
+  if (const auto why = why_stale(cluster)) doubt_partitions(state, *why);
   if (!hidden.empty()) doubt_partitions(state, hidden_topics_text(std::ssize(hidden)));
   return state;
 }
@@ -156,6 +162,18 @@ Verdict judge(const ClusterState& state) {
   Verdict verdict{statements.empty() ? Level::kHealthy : statements.begin()->first};
   for (auto& [level, text] : statements) verdict.statements.push_back(std::move(text));
   return verdict;
+}
+
+std::vector<std::string> metadata_caveats(const view::Cluster& cluster) {
+  // Only the active controller can list the reassignments.
+  ClusterState state{.has_controller = !cluster.lacks_controller};
+  const auto gap = std::ranges::find(cluster.gaps, "moves", &view::Gap::what);
+  if (gap != cluster.gaps.end() && !cluster.lacks_controller) {
+    state.has_controller = std::unexpected(
+        gap->why.code() == base::Errc::kPermissionDenied ? kMayNotDescribeCluster : gap->why.what());
+  }
+  if (const auto why = why_stale(cluster)) doubt_partitions(state, *why);
+  return judge(state).statements;
 }
 
 }  // namespace penstock::diagnosis

@@ -62,4 +62,8 @@ struct Verdict {
 
 Verdict judge(const ClusterState& state);
 
+// Returns the statements of judge() that limit what the metadata proves about the partitions of some topics.
+// The cluster must have been read with_moves.
+std::vector<std::string> metadata_caveats(const view::Cluster& cluster);
+
 }  // namespace penstock::diagnosis

@@ -64,7 +64,9 @@ aio::Task<Result<kube::Json>> collect(HttpKubeClient& client, std::string ns) {
   if (marks) add_deleted_topics(report, *clusters, *marks);
   const auto problems = co_await client.get(kube::kConfigMapKind, "default", resources::kProblemsName);
   if (problems) add_refused_manifests(report, *problems);
-  const auto is_running = co_await is_operator_running(client);
+  std::optional<std::int64_t> lease_age_ms;
+  const auto is_running = co_await is_operator_running(client, &lease_age_ms);
+  if (lease_age_ms) report["operatorSilentSeconds"] = *lease_age_ms / 1000;
   add_verdicts(report, is_running ? std::optional(*is_running) : std::nullopt);
   co_return report;
 }
@@ -133,14 +135,16 @@ const Command status_command = {
         "    notes[]; fields that do not apply are absent\n"
         "  clusters[].brokers[]: id, pod, pid, address, phase, ready, fenced, restarts, mendedSegments "
         "(repaired),\n"
-        "    damagedSegments (corrupt), damage[], throttled[]\n"
-        "  clusters[].controllers[]: id, pod, pid, phase, ready, restarts\n"
+        "    damagedSegments (corrupt), damage[], throttled[], downNode (present only if it is down)\n"
+        "  clusters[].controllers[]: id, pod, pid, phase, ready, restarts, downNode\n"
         "  clusters[].deletedTopics[]: topicName, resource, deletionTime\n"
         "  topics[]: namespace, name, topicName, topicId, cluster, ready, partitions, replicationFactor,\n"
         "    reassignment, generation, observedGeneration, conditions[]\n"
         "  resources[]: kind, namespace, name, cluster, clusterNamespace, ready, generation,\n"
         "    observedGeneration, conditions[], for every other kind; --check ignores backups and restores\n"
         "  operatorRunning: if it is false, each cluster's ready is null\n"
+        "  operatorSilentSeconds: time since the operator renewed its Lease, present only if that has "
+        "expired\n"
         "  forbiddenKinds[]: kinds that you may not list, present only if there are any\n"
         "  refusedManifests[]: manifests that a local cluster rejected, present only if there are any",
     .options = kStatusOptions,

@@ -160,6 +160,12 @@ aio::Task<Result<diagnosis::ResourceFacts>> DoctorTargets::read(std::string ns, 
   }
   unseen.insert(unseen.end(), unlisted_.begin(), unlisted_.end());
   diagnosis::ResourceFacts facts = diagnosis::read_resources(cluster, items_of(pods), items_of(*dependents_));
+  // A user without permission to read Nodes gets what the pods show.
+  for (auto& [node_name, node] : facts.nodes) {
+    const auto object = co_await client.get(kube::kNodeKind, "", node_name);
+    if (object) diagnosis::read_node(*object, node);
+    if (!object && node.is_down) unseen.push_back({"Kubernetes node " + node_name, object.error().what()});
+  }
   const auto is_running = co_await is_operator_running(client);
   if (!is_running) unseen.push_back({kOperatorCheck, is_running.error().what()});
   facts.is_operator_stopped = is_running == false;

@@ -10,7 +10,8 @@
 
 namespace penstock::cli {
 
-aio::Task<base::Result<bool>> is_operator_running(kube::KubeClient& client) {
+aio::Task<base::Result<bool>> is_operator_running(kube::KubeClient& client,
+                                                  std::optional<std::int64_t>* expired_lease_age_ms) {
   // This allows for the difference between the clocks.
   constexpr std::int64_t kRenewalAgeMaxMs = 60'000;
   if (const auto found =
@@ -18,6 +19,9 @@ aio::Task<base::Result<bool>> is_operator_running(kube::KubeClient& client) {
     const kube::LeaseRecord lease = kube::read_lease(*found);
     const std::int64_t age_ms =
         base::SystemClock().wall_ms() - kube::parse_rfc3339(lease.renew_time).value_or(0);
+    if (expired_lease_age_ms != nullptr && !lease.holder.empty() && lease.duration_s > 0 &&
+        age_ms / 1000 > lease.duration_s)
+      *expired_lease_age_ms = age_ms;
     if (!lease.holder.empty() && age_ms < kRenewalAgeMaxMs) co_return true;
   }
   // The chart's nameOverride changes the first label.

@@ -13,6 +13,8 @@
 #include "operator/api/kinds.h"
 #include "operator/doctor/rules/balancing_status.h"
 #include "operator/doctor/rules/cluster_state.h"
+#include "operator/doctor/rules/sources.h"
+#include "operator/doctor/rules/words.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/resources/cluster/pool.h"
@@ -106,10 +108,18 @@ bool is_out_of_service(const Json& pod) {
   });
 }
 
+// The phase of a pod on a node that is down is the last one that its kubelet reported.
+Json with_down_node(Json row, const Json& pod) {
+  if (!diagnosis::is_on_down_node(pod)) return row;
+  row["phase"] = "Unknown";
+  row["downNode"] = at(pod, {"spec", "nodeName"});
+  return row;
+}
+
 Json broker_of(const Json& broker, const std::string& ns, const ObjectsByName& pods) {
   const Json& name = at(broker, {"pod"});
   const Json& pod = find_object(pods, ns, name.is_string() ? name.get<std::string>() : "");
-  return {
+  Json row = {
       {"id", at(broker, {"id"})},
       {"pod", name},
       {"pid", number_of(at(pod, {"metadata", "annotations", kPidAnnotation}))},
@@ -122,6 +132,7 @@ Json broker_of(const Json& broker, const std::string& ns, const ObjectsByName& p
       {"damagedSegments", at(broker, {"damagedSegments"})},
       {"damage", at(broker, {"damage"})},
       {"throttled", at(broker, {"throttled"})}};
+  return with_down_node(std::move(row), pod);
 }
 
 // Of the container that runs the node.
@@ -142,12 +153,13 @@ Json controllers_of(const Json& cluster, const ObjectsByName& pods) {
                          kube::label_of(*pod, resources::kComponentLabel) == resources::kControllerComponent;
     const auto node = is_ours ? resources::node_of_pod(meta, 0, *pod) : std::nullopt;
     if (!node) continue;
-    rows.push_back({{"id", node->id},
-                    {"pod", node->pod},
-                    {"pid", number_of(at(*pod, {"metadata", "annotations", kPidAnnotation}))},
-                    {"phase", at(*pod, {"status", "phase"})},
-                    {"ready", kube::text_at(kube::find_condition(*pod, "Ready"), "/status") == "True"},
-                    {"restarts", restarts_of(*pod)}});
+    Json row = {{"id", node->id},
+                {"pod", node->pod},
+                {"pid", number_of(at(*pod, {"metadata", "annotations", kPidAnnotation}))},
+                {"phase", at(*pod, {"status", "phase"})},
+                {"ready", kube::text_at(kube::find_condition(*pod, "Ready"), "/status") == "True"},
+                {"restarts", restarts_of(*pod)}};
+    rows.push_back(with_down_node(std::move(row), *pod));
   }
   return rows;
 }
@@ -259,7 +271,15 @@ std::string nodes_text(const Json& cluster) {
     nodes.add({cell(node.at("id")), "controller", cell(node.at("pod")), cell(node.at("pid")), "",
                cell(node.at("ready")), "", cell(node.at("phase")), cell(node.at("restarts"))});
   }
-  return nodes.text("  ");
+  std::string text = nodes.text("  ");
+  for (const Json* rows : {&brokers, &controllers}) {
+    for (const Json& row : *rows) {
+      if (!row.contains("downNode")) continue;
+      text += fmt::format("  pod {}: its Kubernetes node {} appears to be down\n", cell(row.at("pod")),
+                          cell(row.at("downNode")));
+    }
+  }
+  return text;
 }
 
 // Topics that go unless somebody keeps them; a folder of manifests may have had thousands.
@@ -432,6 +452,12 @@ int status_code(const Json& report) {
 std::string status_text(const Json& report) {
   std::string text;
   for (const Json& line : at(report, {"refusedManifests"})) text += "Not applied: " + cell(line) + "\n";
+  if (report.contains("operatorSilentSeconds")) {
+    text += fmt::format(
+        "Warning: the operator last renewed its Lease {} ago by this machine's clock, so this status may be "
+        "that old.\n",
+        diagnosis::span_text(kube::number_at(report, "/operatorSilentSeconds", 0) * 1000));
+  }
   if (!text.empty()) text += "\n";
   for (const Json& cluster : report.at("clusters")) {
     text += fmt::format("KafkaCluster {}/{}: {}\n", cell(cluster.at("namespace")), cell(cluster.at("name")),

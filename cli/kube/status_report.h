@@ -16,8 +16,9 @@
 //                  "partitionsRemaining"}, "generation", "observedGeneration", "conditions": [...]}],
 //    "resources": [{"kind", "namespace", "name", "cluster", "clusterNamespace", "ready": bool,
 //                  "generation", "observedGeneration", "conditions": [...]}],
-//    "forbiddenKinds": ["kind"], "refusedManifests": ["text"]}
+//    "forbiddenKinds": ["kind"], "refusedManifests": ["text"], "operatorSilentSeconds"}
 // conditions are {"type", "status", "reason", "message", "lastTransitionTime"}. What is not known is null.
+// A broker or controller whose Kubernetes node appears to be down has that node's name in `downNode`.
 // `controllers` are those that are nothing else. `deletedTopics` can still be kept, until `deletionTime`.
 // `refusedManifests` are there only when the local runtime has some: what is wrong with the files that it
 // keeps applied.

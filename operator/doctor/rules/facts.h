@@ -194,6 +194,8 @@ struct GroupFacts {
   // These are the first few missing topics that members subscribe to, or that the topology has as sources.
   std::set<std::string> missing_topics{};
   std::set<std::string> missing_internal_topics{};
+  // Members are assigned partitions of these topics, which the brokers did not list. Their lag is unknown.
+  std::set<std::string> hidden_topics{};
 };
 
 // The first open transaction of a partition.
@@ -222,9 +224,17 @@ struct ResourceFacts {
     bool has_sidecar = false;
     std::string demotion{};   // This is the cause, if the broker is demoted.
     bool is_running = false;  // This refers to the broker's container.
+    std::string node{};
 
     // Returns what kubectl needs to select the broker's container in a pod that has no default container.
     const char* container_option() const { return has_sidecar ? " -c broker" : ""; }
+  };
+  // A Kubernetes node on which a pod of the cluster is not ready.
+  struct Node {
+    std::vector<std::string> unready_pods;
+    bool has_terminating_pod = false;
+    bool is_down = false;     // If `condition` is empty, this is inferred from the pods.
+    std::string condition{};  // This describes the Node's Ready condition, if the Node was read.
   };
   struct Problem {
     std::string kind;  // "kafkatopic"
@@ -255,6 +265,7 @@ struct ResourceFacts {
   std::string restore_state{};  // This and the message are those of status.restore.
   std::string restore_message{};
   std::vector<Problem> failed_connectors{};  // The words are the cause of the first failure.
+  std::map<std::string, Node> nodes{};
 };
 
 // Commands that authenticate as a KafkaUser name the KafkaCluster instead of an address.

@@ -67,10 +67,23 @@ bool has_replicas(const Facts& facts, std::int32_t id) {
   return false;
 }
 
+const ResourceFacts::Pod* pod_on_down_node(const Case& found, std::int32_t id) {
+  const ResourceFacts::Pod* pod = found.now.pod(id);
+  return pod != nullptr && found.has("node " + pod->node, {"NodeDown"}) ? pod : nullptr;
+}
+
 void tell_down(Case& found, std::int32_t id, const BrokerFacts& broker) {
   Finding& finding =
       found.add("BrokerDown", Severity::kWarning, broker_name(id), fmt::format("Broker {} is down", id));
   add_evidence(found, finding, id, broker);
+  if (const auto* pod = pod_on_down_node(found, id)) {
+    found.blame(finding, "node " + pod->node, {"NodeDown"});
+    finding.remedies = {
+        {"Recover the node, because the pod's log and status are unavailable until then. To see "
+         "where the pod runs",
+         found.kubectl("get pod " + shell_word(pod->name) + " -o wide")}};
+    return;
+  }
   if (const auto* pod = found.now.pod(id)) {
     finding.remedies = {{"Read the log of the previous container to see why it exited",
                          found.kubectl("logs --previous " + shell_word(pod->name) + pod->container_option())},
@@ -87,11 +100,15 @@ void tell_down(Case& found, std::int32_t id, const BrokerFacts& broker) {
            found.log_of(id)}};
     return;
   }
-  finding.remedies = {{"Check the end of the broker's log for why it exited, then start it on its host",
-                       "penstock-broker --config server.properties"}};
-  if (broker.contact.address.contains(".svc:") || broker.contact.address.contains(".svc."))
-    finding.remedies = {{"The broker runs in Kubernetes. With a kubeconfig for that cluster, check its pod",
-                         "kubectl get pods -A -l penstock.dev/cluster"}};
+  finding.remedies = {
+      {"Check that the broker's host is up. If the broker has exited, read the end of its log, then start it",
+       "penstock-broker --config server.properties"}};
+  if (found.now.is_managed || broker.contact.address.contains(".svc:") ||
+      broker.contact.address.contains(".svc."))
+    finding.remedies = {
+        {"The broker runs in Kubernetes. With a kubeconfig for that cluster, check its pod and the pod's "
+         "node",
+         "kubectl get pods -A -l penstock.dev/cluster -o wide"}};
   if (broker.is_fenced && !found.now.topics.empty() && !has_replicas(found.now, id)) {
     finding.remedies.push_back({"The broker has no replicas. If it was removed permanently, unregister it",
                                 found.ask(fmt::format("kafka-cluster.sh unregister --id {}", id))});
@@ -156,7 +173,10 @@ void check_broker(Case& found, std::int32_t id, const BrokerFacts& broker) {
   const Contact::Outcome outcome = broker.contact.outcome;
   const BrokerFacts* earlier = found.before.broker(id);
   const bool lasts = earlier != nullptr && earlier->contact.outcome == outcome;
-  if (outcome == Contact::kNotTried) {
+  if (outcome != Contact::kAnswers && pod_on_down_node(found, id) != nullptr) {
+    // A proxy or a forwarded port accepts connections for a dead node, so the broker would seem to hang.
+    tell_down(found, id, broker);
+  } else if (outcome == Contact::kNotTried) {
     const auto* pod = found.now.pod(id);
     if (broker.is_fenced || (pod != nullptr && !pod->is_ready)) tell_down(found, id, broker);
   } else if (outcome == Contact::kAnswers) {

@@ -6,6 +6,28 @@
 namespace penstock::diagnosis {
 namespace {
 
+void report_down_node(Case& found, const std::string& name, const ResourceFacts::Node& node) {
+  Finding& finding = found.add("NodeDown", Severity::kWarning, "node " + name,
+                               fmt::format("Kubernetes node {} appears to be down", name));
+  finding.evidence = {node.condition.empty()
+                          ? "Kubernetes has marked its pods as not ready, although its kubelet last reported "
+                            "their containers as ready"
+                          : "The node's Ready condition is " + node.condition,
+                      "These pods on it are not ready: " + some_of(node.unready_pods)};
+  const std::string kubectl = "kubectl" + found.kubeconfig();
+  finding.remedies = {
+      {"Check the machine and its network. If the node returns, its pods recover by themselves",
+       kubectl + " describe node " + shell_word(name)}};
+  if (!node.has_terminating_pod) return;
+  finding.evidence.emplace_back("A pod stays in Terminating, and is not replaced, while its node is down");
+  finding.remedies.push_back(
+      {"Only if the machine is SHUT DOWN, mark it as out of service. This releases all its pods, and a "
+       "volume "
+       "that is local to it counts as LOST",
+       kubectl + " taint node " + shell_word(name) +
+           " node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"});
+}
+
 void check_pod(Case& found, std::int32_t id, const ResourceFacts::Pod& pod) {
   const std::string cluster = "kafkacluster " + found.now.resource->name;
   if (!pod.lost.empty()) {
@@ -15,7 +37,7 @@ void check_pod(Case& found, std::int32_t id, const ResourceFacts::Pod& pod) {
     finding.remedies = {{"Follow the instructions in the KafkaCluster's Degraded condition",
                          found.kubectl("describe " + cluster)}};
   }
-  if (pod.has_run_out_of_memory && !pod.is_ready) {
+  if (pod.has_run_out_of_memory && !pod.is_ready && !found.has("node " + pod.node, {"NodeDown"})) {
     Finding& finding = found.add("OutOfMemory", Severity::kWarning, broker_name(id),
                                  fmt::format("Broker {} ran out of memory (OOMKilled)", id));
     finding.evidence = {"Pod " + pod.name + " is not ready" + pod.state};
@@ -52,6 +74,9 @@ void report_stalled_copy(Case& found, const ResourceFacts::Problem& topic, const
 void check_resources(Case& found) {
   if (!found.now.resource) return;
   const ResourceFacts& resource = *found.now.resource;
+  for (const auto& [name, node] : resource.nodes) {
+    if (node.is_down) report_down_node(found, name, node);
+  }
   for (const auto& [id, pod] : resource.pods) check_pod(found, id, pod);
   for (const ResourceFacts::Problem& problem : resource.problems) {
     const std::string subject = fmt::format("{} {}/{}", problem.kind, problem.ns, problem.name);

@@ -6,6 +6,7 @@
 #include "operator/doctor/rules/forms.h"
 #include "operator/doctor/rules/sources.h"
 #include "operator/kube/object/conditions.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::diagnosis {
 namespace {
@@ -20,6 +21,7 @@ bool is_sidecar(const Json& container) { return text_at(container, "/name", "bro
 
 void read_pod(const Json& object, ResourceFacts::Pod& pod) {
   pod.ip = text_at(object, "/status/podIP");
+  pod.node = text_at(object, "/spec/nodeName");
   pod.is_ready = text_at(kube::find_condition(object, "Ready"), "/status") == "True";
   const Json& scheduled = kube::find_condition(object, "PodScheduled");
   if (text_at(scheduled, "/status") == "False") pod.state += ": " + text_at(scheduled, "/message");
@@ -52,6 +54,15 @@ void read_pod(const Json& object, ResourceFacts::Pod& pod) {
         pod.metrics_port = kube::int_at(port, "/containerPort").value_or(0);
     }
   }
+}
+
+void note_node(const Json& pod, ResourceFacts& facts) {
+  const std::string name = text_at(pod, "/spec/nodeName");
+  if (name.empty() || text_at(kube::find_condition(pod, "Ready"), "/status") == "True") return;
+  ResourceFacts::Node& node = facts.nodes[name];
+  node.unready_pods.push_back(kube::name_of(pod));
+  node.has_terminating_pod |= kube::is_being_deleted(pod);
+  node.is_down |= is_on_down_node(pod);
 }
 
 ResourceFacts::Pod read_row(const Json& row) {
@@ -97,6 +108,20 @@ std::string failure_of(const Json& cluster, std::string_view type) {
 
 }  // namespace
 
+bool is_on_down_node(const Json& pod) {
+  const Json& ready = kube::find_condition(pod, "Ready");
+  return text_at(ready, "/status") == "False" && text_at(ready, "/reason") != "ReadinessGatesNotReady" &&
+         text_at(kube::find_condition(pod, "ContainersReady"), "/status") == "True";
+}
+
+void read_node(const Json& object, ResourceFacts::Node& node) {
+  const Json& ready = kube::find_condition(object, "Ready");
+  if (ready.empty()) return;
+  node.is_down = text_at(ready, "/status") != "True";
+  node.condition = fmt::format("{} since {}: {}", text_at(ready, "/status"),
+                               text_at(ready, "/lastTransitionTime"), text_at(ready, "/message"));
+}
+
 ResourceFacts read_resources(const Json& cluster, const std::vector<const Json*>& pods,
                              const std::vector<const Json*>& dependents) {
   const kube::ObjectMeta meta = kube::read_meta(cluster);
@@ -113,6 +138,10 @@ ResourceFacts read_resources(const Json& cluster, const std::vector<const Json*>
     for (const Json* object : pods)
       if (kube::name_of(*object) == pod.name && kube::namespace_of(*object) == meta.ns)
         read_pod(*object, pod);
+  }
+  for (const Json* pod : pods) {
+    if (kube::namespace_of(*pod) == meta.ns && kube::label_of(*pod, resources::kClusterLabel) == meta.name)
+      note_node(*pod, facts);
   }
   facts.balancing = read_balancing_status(kube::object_at(cluster, "/status/balancing"));
   facts.fault_tolerance = resources::FaultTolerance::of_cluster(cluster);

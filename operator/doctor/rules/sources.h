@@ -23,4 +23,11 @@ void read_lag_ages(std::string_view text, Facts& facts);
 ResourceFacts read_resources(const kube::Json& cluster, const std::vector<const kube::Json*>& pods,
                              const std::vector<const kube::Json*>& dependents);
 
+// When a node stops reporting, Kubernetes marks its pods as not ready. The rest of their status stays as the
+// kubelet last wrote it, so their containers still appear to be running and ready.
+bool is_on_down_node(const kube::Json& pod);
+
+// Replaces what read_resources() has inferred about a node with what its Node object says.
+void read_node(const kube::Json& object, ResourceFacts::Node& node);
+
 }  // namespace penstock::diagnosis

@@ -46,14 +46,15 @@ JSON fields (unknown values are null):
     remainingBytes, copiedBytes, bytesPerSecond, requiredBytesPerSecond, estimatedSeconds, summary,
     notes[]; fields that do not apply are absent
   clusters[].brokers[]: id, pod, pid, address, phase, ready, fenced, restarts, mendedSegments (repaired),
-    damagedSegments (corrupt), damage[], throttled[]
-  clusters[].controllers[]: id, pod, pid, phase, ready, restarts
+    damagedSegments (corrupt), damage[], throttled[], downNode (present only if it is down)
+  clusters[].controllers[]: id, pod, pid, phase, ready, restarts, downNode
   clusters[].deletedTopics[]: topicName, resource, deletionTime
   topics[]: namespace, name, topicName, topicId, cluster, ready, partitions, replicationFactor,
     reassignment, generation, observedGeneration, conditions[]
   resources[]: kind, namespace, name, cluster, clusterNamespace, ready, generation,
     observedGeneration, conditions[], for every other kind; --check ignores backups and restores
   operatorRunning: if it is false, each cluster's ready is null
+  operatorSilentSeconds: time since the operator renewed its Lease, present only if that has expired
   forbiddenKinds[]: kinds that you may not list, present only if there are any
   refusedManifests[]: manifests that a local cluster rejected, present only if there are any
 )");

@@ -86,5 +86,30 @@ TEST(ReadResources, DoesNotTakeAnIsolatedBrokerForOneThatHasExited) {
   EXPECT_EQ(diagnose(facts, facts).findings.at(0).reason, "BrokerCutOff");
 }
 
+TEST(ReadResources, BlamesADownNodeForItsBroker) {
+  const auto cluster = kube::parse_json(R"({"metadata": {"name": "demo", "namespace": "kafka"},
+      "status": {"brokers": [{"id": 1, "pod": "demo-1"}]}})");
+  auto pod = kube::parse_json(R"({"spec": {"nodeName": "n2"},
+      "metadata": {"name": "demo-1", "namespace": "kafka", "labels": {"penstock.dev/cluster": "demo"}},
+      "status": {"conditions": [{"type": "Ready", "status": "False"}, {"type": "ContainersReady", "status": "True"}],
+                 "containerStatuses": [{"ready": true, "state": {"running": {}}}]}})");
+  Facts facts;
+  facts.resource = read_resources(*cluster, {&*pod}, {});
+  facts.brokers[1].contact.outcome = Contact::kSilent;
+  const Report report = diagnose(facts, facts);
+  ASSERT_EQ(report.findings.size(), 2u);
+  EXPECT_EQ(report.findings[0].reason, "NodeDown");
+  ASSERT_EQ(report.findings[0].remedies.size(), 1u) << "No pod needs to be released.";
+  EXPECT_EQ(report.findings[1].reason, "BrokerDown");
+  EXPECT_EQ(report.findings[1].causes, std::vector<std::size_t>{0});
+
+  read_node(*kube::parse_json(R"({"status": {"conditions": [{"type": "Ready", "status": "True"}]}})"),
+            facts.resource->nodes.at("n2"));
+  EXPECT_EQ(diagnose(facts, facts).findings.at(0).reason, "BrokerHangs");
+
+  (*pod)["status"]["conditions"][0]["reason"] = "ReadinessGatesNotReady";
+  EXPECT_FALSE(is_on_down_node(*pod));
+}
+
 }  // namespace
 }  // namespace penstock::diagnosis::sources_test

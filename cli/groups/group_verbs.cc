@@ -42,6 +42,13 @@ std::string behind_text(const std::optional<view::LagTime>& time) {
   return time ? (time->is_least ? ">" : "") + diagnosis::span_text(time->ms) : "";
 }
 
+// Returns "12" or ">=12", or an empty string if the lag is unknown. It explains a lower bound in the hint.
+std::string total_lag_text(const view::Group& group, Answer& answer) {
+  if (!group.lag() || !group.may_have_hidden_lag) return number_text(group.lag());
+  answer.hint = "A lag with >= leaves out any topics of the group that you are not authorized to describe.";
+  return ">=" + number_text(group.lag());
+}
+
 // ERRORS: about the first that is missing.
 Task<Result<view::Groups>> read_named_groups(Asked asked) {
   const Names& ids = asked.options.positional();
@@ -75,7 +82,8 @@ Task<Result<Answer>> list_groups_verb(Asked asked) {
       continue;
     if (asked.format != Format::kTable) answer.json["groups"].push_back(view::summary_of(group));
     table.add({group.id, group.state, group.is_described ? std::to_string(group.members.size()) : "",
-               number_text(group.lag()), behind_text(group.lag_time()), topics_text(topics), group.type});
+               total_lag_text(group, answer), behind_text(group.lag_time()), topics_text(topics),
+               group.type});
   }
   answer.text = table.text();
   if (found.groups.empty() && answer.gaps.empty())
@@ -147,10 +155,10 @@ std::string group_members_text(const view::Group& group) {
   return table.text();
 }
 
-std::string group_text(const view::Group& group) {
+std::string group_text(const view::Group& group, const std::string& lag) {
   std::string text = fmt::format("Group {}: {}, {}, ", printable(group.id), printable(group.state),
                                  counted(std::ssize(group.members), "member"));
-  if (const auto lag = group.lag()) text += fmt::format("lag {}, ", *lag);
+  if (group.lag()) text += fmt::format("lag {}, ", lag);
   if (const auto time = group.lag_time()) text += behind_text(time) + " behind, ";
   text += fmt::format("coordinator {}, type {}\n{}", group.coordinator, printable(group.type),
                       group_epochs_text(group));
@@ -163,7 +171,7 @@ Task<Result<Answer>> describe_groups(Asked asked) {
   CO_TRY_ASSIGN(view::Groups found, co_await read_named_groups(asked));
   Answer answer{.gaps = std::move(found.gaps)};
   for (const view::Group& group : found.groups) {
-    answer.text += (answer.text.empty() ? "" : "\n") + group_text(group);
+    answer.text += (answer.text.empty() ? "" : "\n") + group_text(group, total_lag_text(group, answer));
     answer.json["groups"].push_back(view::json_of(group));
   }
   co_return answer;
@@ -322,7 +330,7 @@ constexpr Verb kGroupVerbs[] = {
      "that have a\n"
      "committed offset. BEHIND is the age of the oldest unconsumed record. A leading > marks a lower bound, "
      "because\n"
-     "some records were deleted or could not be read.",
+     "some records were deleted or could not be read. A LAG with >= leaves out any topics that ACLs hide.",
      kListGroupsOptions, run_list_groups},
     {"describe", "GROUP...", "Show a group's offsets, lag, members and assignments.", "", kShowGroupsOptions,
      [](const Options& options) { return run_answer(options, "reading groups", describe_groups); }},

@@ -141,6 +141,11 @@ std::set<std::string> awaited_topics(const Group& group) {
                                                      : std::set<std::string>();
 }
 
+bool is_hidden(const Cluster& cluster, const std::string& topic) {
+  const auto refusal = cluster.refused.find(topic);
+  return refusal != cluster.refused.end() && refusal->second == kafka::ErrorCode::kTopicAuthorizationFailed;
+}
+
 Task<Result<>> add_log_offsets(kafka::AdminClient& admin, Groups& found, base::Duration patience) {
   std::set<std::string> topics;
   for (const Group& group : found.groups) {
@@ -164,6 +169,8 @@ Task<Result<>> add_log_offsets(kafka::AdminClient& admin, Groups& found, base::D
     for (GroupPartition& one : group.partitions) {
       const Topic* topic = cluster.topic(one.where.topic);
       const Partition* partition = topic == nullptr ? nullptr : topic->partition(one.where.partition);
+      one.is_hidden = is_hidden(cluster, one.where.topic);
+      group.may_have_hidden_lag |= one.is_hidden;
       if (partition == nullptr) continue;
       one.start_offset = partition->start_offset;
       one.end_offset = partition->end_offset;
@@ -198,7 +205,7 @@ std::optional<std::int64_t> Group::lag() const {
 
 std::optional<LagTime> Group::lag_time() const {
   std::optional<std::int64_t> most;
-  bool is_least = false;
+  bool is_least = may_have_hidden_lag;
   for (const GroupPartition& partition : partitions) {
     if (!partition.committed) continue;
     is_least |= !partition.lag_time || partition.lag_time->is_least;
@@ -242,7 +249,13 @@ Task<Result<Groups>> read_groups(kafka::AdminClient& admin, GroupQuery query) {
   co_await all_of(std::move(tasks));
   GroupsById groups;  // While a coordinator moves, two brokers may name one.
   for (Coordinator& coordinator : coordinators) groups.merge(coordinator.groups);
-  for (auto& [id, group] : groups) found.groups.push_back(std::move(group));
+  for (auto& [id, group] : groups) {
+    // A user who may not describe the offsets topic has no ACL for all topics. Only an assignment then shows
+    // which topics a group consumes.
+    group.may_have_hidden_lag = is_hidden(cluster, kOffsetsTopic) &&
+                                std::ranges::none_of(group.partitions, &GroupPartition::member_count);
+    found.groups.push_back(std::move(group));
+  }
   const auto added = co_await add_log_offsets(admin, found, query.patience);
   if (!added) add_gap(found.gaps, {"offsets", {}, added.error()});
   co_return found;

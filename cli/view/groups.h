@@ -30,6 +30,7 @@ struct GroupPartition {
   std::optional<LagTime> lag_time;
   // For a share group, `committed` is the start offset, and this is the lag that its coordinator reports.
   std::optional<std::int64_t> share_lag;
+  bool is_hidden = false;  // The user may not describe its topic, so only its assignment is known.
 
   // Never below 0: the two offsets are not read at the same moment.
   std::optional<std::int64_t> lag() const;
@@ -46,6 +47,9 @@ struct Group : DescribedGroup {
   std::vector<GroupPartition> partitions;   // Sorted.
   bool is_described = false;                // Else only id, type, protocol, state and coordinator are known.
   std::vector<std::string> missing_topics;  // These source topics keep a streams group in the state NotReady.
+  // Brokers omit the offsets of topics that ACLs hide, without an error. If this is set, the group has or may
+  // have such offsets, so lag() and lag_time() are lower bounds.
+  bool may_have_hidden_lag = false;
 
   // Of the partitions that have a committed offset; unknown when there is none, or the end of one is.
   std::optional<std::int64_t> lag() const;

@@ -149,6 +149,7 @@ Json summary_of(const Group& group) {
   json["memberCount"] = group.is_described ? Json(group.members.size()) : Json();
   json["topics"] = group.topics();
   json["lag"] = or_null(group.lag());
+  json["lagAtLeast"] = group.lag() && group.may_have_hidden_lag;
   add_lag_time(group.lag_time(), json);
   return json;
 }
@@ -176,6 +177,7 @@ Json json_of(const Group& group) {
     add_lag_time(partition.lag_time, one);
     one["member"] = partition.member ? Json(group.members[*partition.member].id) : Json();
     one["memberCount"] = partition.member_count;
+    if (partition.is_hidden) one["hidden"] = true;
     partitions.push_back(std::move(one));
   }
   return json;

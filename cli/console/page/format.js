@@ -18,6 +18,7 @@ function binary(value) {
 }
 
 export const number = known((value) => value.toLocaleString('en-US'));
+export const lagText = ({lag, lagAtLeast}) => (lag != null && lagAtLeast ? 'at least ' : '') + number(lag);
 export const compact = known((value) => scaled(value, ['', 'k', 'M', 'G', 'T']));
 export const bytes = known(binary);
 export const byteRate = known((value) => bytes(Math.round(value)) + '/s');

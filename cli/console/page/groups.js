@@ -1,11 +1,14 @@
 // Groups of all types: how far each is behind, and which member holds what.
 import {h, href, patch} from './dom.js';
-import {compact, count, duration, number} from './format.js';
+import {compact, count, duration, lagText, number} from './format.js';
 import {Listing, facts, gaps, groupLink, heading, meter, state, topicLink, topicLinks} from './parts.js';
 import {Plot} from './plot.js';
 import {resetView} from './reset.js';
 
 const TOPICS_SHOWN = 3;
+
+const hiddenLagNote = (groups) => groups.some((group) => group.lagAtLeast) &&
+  h('p.quiet', 'A lag that says "at least" leaves out any topics of the group that you are not authorized to describe.');
 
 // The age of the oldest record that is not committed, of a group or of one of its partitions.
 const behind = ({lagSeconds, lagSecondsAtLeast}) =>
@@ -24,11 +27,11 @@ export function groupListing(life, topic) {
       {title: 'State', cell: (group) => state(group.state), sort: (group) => group.state},
       {title: 'Topics', kind: 'wide', cell: ({topics}) => topicLinks(topics.slice(0, TOPICS_SHOWN), topics.length)},
       {title: 'Members', kind: 'num wide', cell: (group) => number(group.memberCount), sort: (group) => group.memberCount},
-      {title: topic ? 'Lag, all topics' : 'Lag', kind: 'num', cell: (group) => number(group.lag), sort: (group) => group.lag ?? -1}, BEHIND]});
+      {title: topic ? 'Lag, all topics' : 'Lag', kind: 'num', cell: lagText, sort: (group) => group.lag ?? -1}, BEHIND]});
   life.every(async () => {
     const answer = await life.ask('groups');
     listing.set(answer.groups, answer.gaps.some((gap) => gap.what === 'groups') && 'None were found, but some groups could not be read.');
-    patch(unknown, gaps(answer.gaps));
+    patch(unknown, hiddenLagNote(answer.groups), gaps(answer.gaps));
   });
   return [listing.element, unknown];
 }
@@ -42,7 +45,9 @@ function withLags({members, partitions}) {
   for (const {member, committed, lag} of partitions) {
     if (committed != null) lags.set(member, (lags.get(member) ?? 0) + (lag ?? NaN));
   }
-  return members.map((member) => ({...member, lag: Number.isFinite(lags.get(member.id)) ? lags.get(member.id) : null}));
+  const incomplete = new Set(partitions.filter((row) => row.hidden).map((row) => row.member));
+  return members.map((member) => ({...member, lagAtLeast: incomplete.has(member.id),
+    lag: Number.isFinite(lags.get(member.id)) ? lags.get(member.id) : null}));
 }
 
 // Returns null if the group's members and offsets were read.
@@ -63,7 +68,7 @@ const taskLines = (tasks) => ['active', 'standby', 'warmup'].filter((role) => ta
 function memberColumns(group) {
   const columns = [{title: 'Member', cell: who}];
   // The members of a share group have no offsets of their own.
-  if (group.type !== 'Share') columns.push({title: 'Lag', kind: 'num', cell: (member) => number(member.lag), sort: (member) => member.lag ?? -1});
+  if (group.type !== 'Share') columns.push({title: 'Lag', kind: 'num', cell: lagText, sort: (member) => member.lag ?? -1});
   if (group.epoch != null) columns.push({title: 'Epoch', kind: 'num wide', cell: (member) => number(member.epoch)});
   if (group.type === 'Streams') {
     return [...columns, {title: 'Tasks', cell: (member) => taskLines(member.tasks)},
@@ -103,10 +108,11 @@ function one(life, session, id) {
     worst = group.partitions.reduce((most, row) => Math.max(most, row.lag ?? 0), 0);
     patch(now, state(group.state));
     const missing = group.topology?.missingSourceTopics ?? [];
-    patch(top, facts(['Type', group.type], ['Lag', number(group.lag)], ['Time lag', behind(group)], ['Members', number(group.memberCount)], ['Assignor', group.assignor || '–'],
+    patch(top, facts(['Type', group.type], ['Lag', lagText(group)], ['Time lag', behind(group)], ['Members', number(group.memberCount)], ['Assignor', group.assignor || '–'],
       ['Coordinator', `Broker ${group.coordinator}`]),
     group.epoch != null && facts(...epochFacts(group)),
-    missing.length > 0 && h('p.notice.warn', `No tasks are assigned until these source topics exist: ${missing.join(', ')}`), gaps(group.gaps));
+    missing.length > 0 && h('p.notice.warn', `No tasks are assigned until these source topics exist: ${missing.join(', ')}`),
+    hiddenLagNote([group]), gaps(group.gaps));
     offset.title = group.type === 'Share' ? 'Start offset' : 'Committed offset';
     memberList.columns = memberColumns(group);
     plot.add(group.lag);

@@ -2,7 +2,7 @@
 import {Balancing} from './balancing.js';
 import {accountsCard} from './accounts.js';
 import {h, href, patch} from './dom.js';
-import {byteRate, compact, duration, number, rate} from './format.js';
+import {byteRate, compact, duration, lagText, number, rate} from './format.js';
 import {mirrorsCard} from './mirrors.js';
 import {card, empty, events, facts, gaps, groupLink, heading, isDown, pill, state, table, topicLink} from './parts.js';
 import {Plot} from './plot.js';
@@ -41,7 +41,7 @@ function behind({groups, gaps: unread}) {
   return table([
     {title: 'Group', cell: (group) => groupLink(group.id)},
     {title: 'State', cell: (group) => state(group.state)},
-    {title: 'Lag', kind: 'num', cell: (group) => number(group.lag)}], worst);
+    {title: 'Lag', kind: 'num', cell: (group) => lagText(group)}], worst);
 }
 
 function busiest(topics) {

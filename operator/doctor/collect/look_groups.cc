@@ -1,6 +1,7 @@
 // Groups of all types, many in one request to the broker that has listed them.
 #include <algorithm>
 #include <set>
+#include <span>
 
 #include "kafka/groups/group_reader.h"
 #include "kafka/messages/list_groups_request.h"
@@ -39,6 +40,7 @@ void take_members(GroupFacts& group, const view::DescribedGroup& described, cons
     add_missing(facts, member.subscribed_topics, group.missing_topics);
     // Nothing can be said about a partition for which the group has never committed an offset.
     for (const auto& [topic, partition] : member.assigned) {
+      add_missing(facts, std::span(&topic, 1), group.hidden_topics);
       const auto position = group.positions.find({topic, partition});
       if (position != group.positions.end())
         position->second.member = static_cast<std::int32_t>(group.members.size());
@@ -106,8 +108,14 @@ aio::Task<> Look::read_group_batch(Link link, GroupFacts::Type type, std::vector
   std::set<std::string> undescribed(ids.begin(), ids.end());
   for (std::size_t i = 0; described && i < described->size(); ++i) {
     const auto& reply = (*described)[i];
-    if (!is_refused(kGroups, reply.error_code) && undescribed.erase(reply.id) > 0)
-      take_members(facts_.groups[reply.id], reply.value, facts_);
+    if (is_refused(kGroups, reply.error_code) || undescribed.erase(reply.id) == 0) continue;
+    GroupFacts& group = facts_.groups[reply.id];
+    take_members(group, reply.value, facts_);
+    if (group.hidden_topics.empty()) continue;
+    miss("the lag of some consumer groups",
+         fmt::format("group {} consumes topic {}, which does not exist or which this user is not authorized "
+                     "to describe",
+                     reply.id, *group.hidden_topics.begin()));
   }
   // They would seem to have no members.
   for (const std::string& id : undescribed) facts_.groups.erase(id);

@@ -64,6 +64,17 @@ void blame_for(const Case& found, Finding& finding, const Group& group, const Po
   }
 }
 
+std::string topic_list(const std::set<std::string>& topics) {
+  return some_of({topics.begin(), topics.end()});
+}
+
+void note_hidden_lag(Finding& finding, const Group& group) {
+  if (group.facts.hidden_topics.empty()) return;
+  finding.evidence.push_back(
+      "The lag is incomplete, because this user cannot describe these topics of the group: " +
+      topic_list(group.facts.hidden_topics));
+}
+
 void tell_stands(Case& found, const Group& group, const Positions& still) {
   const Facts& now = found.now;
   std::set<std::int32_t> holders;
@@ -92,13 +103,14 @@ void tell_stands(Case& found, const Group& group, const Positions& still) {
     finding.evidence.push_back(
         "Other members may share these partitions. Unacknowledged records hold back the start offset, and "
         "delivery pauses when group.share.partition.max.record.locks records are in flight");
-  } else if (holders.size() < group.facts.members.size()) {
+  } else if (holders.size() < group.facts.members.size() && group.facts.hidden_topics.empty()) {
     finding.evidence.push_back("The group's other members are making progress or have no lag");
   }
   if (!group.facts.members[first.member].instance.empty())
     finding.evidence.push_back(
         "A static member keeps its partitions until session.timeout.ms expires, even if its process has "
         "exited");
+  note_hidden_lag(finding, group);
   blame_for(found, finding, group, still);
   finding.remedies = {{finding.causes.empty()
                            ? "Check that consumer's log and restart it, then verify that the lag decreases"
@@ -129,6 +141,7 @@ void tell_behind(Case& found, const Group& group, const Positions& behind) {
                                    : group.is_streams() ? "stream threads, up to one per task"
                                                         : "consumers, up to one per partition"),
                        found.ask(group.tool("--describe --members"))}};
+  note_hidden_lag(finding, group);
   blame_for(found, finding, group, behind);
 }
 
@@ -158,10 +171,6 @@ void tell_rebalancing(Case& found, const Group& group) {
       {"Find and stop the member that keeps restarting or does not rejoin. The coordinator waits up to "
        "max.poll.interval.ms for each member",
        found.ask(group.tool("--describe --members"))}};
-}
-
-std::string topic_list(const std::set<std::string>& topics) {
-  return some_of({topics.begin(), topics.end()});
 }
 
 Remedy create_missing_topic(const Case& found, const Group& group) {

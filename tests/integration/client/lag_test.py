@@ -11,6 +11,7 @@ sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import kafka_schema  # noqa: E402
 import kafka_wire  # noqa: E402
 from console import PASSWORDS, commit, create_topics, guarded_broker, tell  # noqa: E402
+from isolation import isolate  # noqa: E402
 from penstock import BIN, run, wait_until  # noqa: E402
 from secure import jaas  # noqa: E402
 
@@ -20,6 +21,7 @@ HOUR = 3600
 class LagTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
+        isolate()  # The doctor also tries the default admin ports.
         cls.directory = tempfile.mkdtemp(prefix="penstock-lag-")
         cls.addClassCleanup(shutil.rmtree, cls.directory, ignore_errors=True)
         cls.broker = guarded_broker(cls.directory)
@@ -94,8 +96,39 @@ class LagTest(unittest.TestCase):
         with open(f"{self.directory}/reader.properties", "w") as file:
             print("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config="
                   + jaas("SCRAM", username="reader", password=PASSWORDS["reader"]), file=file)
-        self.assertEqual(self.hours("list", "--bootstrap-server", self.broker.logins, "--command-config", file.name), ({"watched": (3, False)}, []))
+        as_reader = ("--bootstrap-server", self.broker.logins, "--command-config", file.name)
+        self.assertEqual(self.hours("list", *as_reader), ({"watched": (3, True)}, []))
         self.assertEqual(self.hours("describe", "watched"), ({"watched": (8, False)}, []))
+
+        topics = run([BIN / "penstock", "topics", "list", *as_reader])
+        self.assertIn("The state of the metadata quorum is unknown: this user is not authorized", topics.stderr)
+
+        def lag(*login):
+            group, = json.loads(self.groups("describe", "watched", *login, "-o", "json").stdout)["groups"]
+            return group["lag"], group["lagAtLeast"]
+        self.assertEqual((lag(), lag(*as_reader)), ((2, False), (1, True)))
+        member = self.assign("watched", "", "listed")
+        self.assertEqual(lag(*as_reader), (1, False))
+        self.assign("watched", member, "listed", "secret")
+        self.assertEqual((lag(), lag(*as_reader)), ((2, False), (1, True)))
+        self.assertRegex(self.groups("list", *as_reader).stdout, r"watched +Stable +1 +>=1 +>3h")
+        described = self.groups("describe", "watched", *as_reader)
+        self.assertIn("lag >=1,", described.stdout)
+        self.assertIn("not authorized to describe", described.stderr)
+        doctor = run(["env", "-u", "KUBECONFIG", f"HOME={self.directory}", f"PENSTOCK_HOME={self.directory}",
+                      BIN / "penstock", "doctor", "-o", "json", *as_reader], check=False)
+        self.assertIn("group watched consumes topic secret", str(json.loads(doctor.stdout)["unseen"]))
+
+    def assign(self, group, member, *topics):
+        """Gives partition 0 of the topics to the only member of a classic group, and returns the member's ID."""
+        if member:
+            tell(self.broker, "LeaveGroup", 1, GroupId=group, MemberId=member)
+        joined = tell(self.broker, "JoinGroup", 3, GroupId=group, SessionTimeoutMs=300_000, RebalanceTimeoutMs=300_000,
+                      ProtocolType="consumer", Protocols=[{"Name": "range", "Metadata": bytes(10)}])
+        held = kafka_wire.array([kafka_wire.string(topic) + kafka_wire.array([kafka_wire.int32(0)]) for topic in topics])
+        tell(self.broker, "SyncGroup", 1, GroupId=group, GenerationId=joined["GenerationId"], MemberId=joined["MemberId"],
+             Assignments=[{"MemberId": joined["MemberId"], "Assignment": kafka_wire.int16(0) + held + kafka_wire.data(None)}])
+        return joined["MemberId"]
 
     def test_a_consumer_is_refused_as_in_kafka(self):
         self.fill("asked", 1)

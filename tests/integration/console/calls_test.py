@@ -90,7 +90,7 @@ class CallsTest(unittest.TestCase):
         self.assertEqual(metrics(self.broker)["penstock_authorization_refusals_total"], refusals, "an open page raises no alert")
         self.assertIn("samples", self.call("pulse", admin)[1])
         self.assertNotIn("samples", self.call("pulse", reader)[1])
-        self.assertEqual([(one["id"], one["lag"]) for one in self.call("groups", reader)[1]["groups"]], [("readers", 1)])
+        self.assertEqual([(one["id"], one["lag"], one["lagAtLeast"]) for one in self.call("groups", reader)[1]["groups"]], [("readers", 1, True)])
         self.assertGreater(self.call("group", reader, id="readers")[1]["partitions"][0]["lagSeconds"], 0)
         self.assertEqual(self.call("topic-sizes", reader, names=["secret"])[1]["topics"], [])
         self.assertEqual(self.call("records", reader, topic="public", **FIRST)[1]["records"][0]["value"]["text"], "a public word")

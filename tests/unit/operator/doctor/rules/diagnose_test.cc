@@ -392,6 +392,16 @@ TEST_F(Diagnose, ReportsAStoppedOperatorWithoutAPendingChange) {
   EXPECT_EQ(look_twice(), Reasons{"OperatorAway"});
 }
 
+TEST_F(Diagnose, MarksTheLagOfAGroupWithHiddenTopicsAsIncomplete) {
+  facts.groups["billing"].members.push_back({"n", "other", "/10.0.0.8"});
+  facts.groups["billing"].hidden_topics = {"secret"};
+  write_evenly(100);
+  look();
+  ASSERT_EQ(look(60'000), Reasons{"GroupStandsStill"});
+  EXPECT_TRUE(report.findings[0].evidence.back().starts_with("The lag is incomplete"));
+  EXPECT_FALSE(report_text(report).contains("other members are making progress"));
+}
+
 TEST_F(Diagnose, TakesOneStickyBatchForNoHotPartition) {
   look();
   partition(1).end += 1000;

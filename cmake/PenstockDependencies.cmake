@@ -31,6 +31,8 @@ find_library(JANSSON_ARCHIVE libjansson.a REQUIRED)
 find_library(PROTOBUF_ARCHIVE libprotobuf.a REQUIRED)
 # libprotobuf has the parser of .proto files, but Debian ships its header in libprotoc-dev.
 find_path(PROTOBUF_PARSER_INCLUDE_DIR google/protobuf/compiler/parser.h REQUIRED)
+# Only cli/decode/json_reader.cc includes this header-only library.
+find_path(RAPIDJSON_INCLUDE_DIR rapidjson/reader.h REQUIRED)
 if(PENSTOCK_TESTS)
   find_package(GTest REQUIRED)
 endif()

@@ -7,7 +7,7 @@ export LC_ALL=C
 checkout=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 programs=(penstock-broker penstock-operator penstock-local penstock)
 # The code of these packages is compiled into the programs.
-static_packages=(libabsl-dev libavro-dev libjansson-dev libprotobuf-dev libxxhash-dev nlohmann-json3-dev)
+static_packages=(libabsl-dev libavro-dev libjansson-dev libprotobuf-dev libxxhash-dev nlohmann-json3-dev rapidjson-dev)
 
 # The loader may be configured to prefer the libraries of a newer GCC, which belong to no package.
 system_libraries=/lib/$(uname -m)-linux-gnu

@@ -1,6 +1,7 @@
 #include "cli/decode/avro_encoder.h"
 
 #include <algorithm>
+#include <vector>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -63,7 +64,9 @@ std::string one_of_names(std::span<const std::string> names) {
 class AvroEncoder {
  public:
   AvroEncoder(const AvroTypes& types, bool is_avro_json, std::string& out)
-      : types_(types), is_avro_json_(is_avro_json), out_(out) {}
+      : types_(types), is_avro_json_(is_avro_json), out_(out) {
+    given_.reserve(64);
+  }
 
   // In the plain form, this returns whether a value could be read as naming its branch.
   bool has_named_branch() const { return has_named_branch_; }
@@ -164,22 +167,40 @@ class AvroEncoder {
 
   Matched<> write_record(const AvroType& type, const JsonValue& value, int depth) {
     if (!value.is_object()) return expected_at(value, "an object");
-    // Most values have the fields in the schema's order, and then none needs a lookup.
-    const bool is_in_order =
-        std::ranges::equal(value.items, type.fields, {}, &JsonValue::name, &AvroField::name);
-    for (const JsonValue& field : value.items) {
-      if (!is_in_order && !type.positions.contains(field.name))
-        return mismatch_at(field, type.full_name + " has no such field");
+    const std::size_t start = given_.size();
+    Matched<> done = match_fields(type, value);
+    if (done) done = write_fields(type, value, start, depth);
+    given_.resize(start);
+    return done;
+  }
+
+  // Appends an entry to given_ for each field of the record.
+  Matched<> match_fields(const AvroType& type, const JsonValue& object) {
+    const std::size_t start = given_.size();
+    given_.resize(start + type.fields.size());
+    std::size_t position = 0;
+    for (const JsonValue& field : object.items) {
+      // Most fields follow the same field as in the schema, and then need no lookup.
+      if (position == type.fields.size() || type.fields[position].name != field.name) {
+        const auto found = type.positions.find(field.name);
+        if (found == type.positions.end()) return mismatch_at(field, type.full_name + " has no such field");
+        position = found->second;
+      }
+      given_[start + position++] = &field;
     }
+    return {};
+  }
+
+  Matched<> write_fields(const AvroType& type, const JsonValue& value, std::size_t given_start, int depth) {
     for (std::size_t i = 0; i < type.fields.size(); ++i) {
       const AvroField& field = type.fields[i];
-      if (const JsonValue* given = is_in_order ? &value.items[i] : value.find(field.name)) {
+      if (const JsonValue* given = given_[given_start + i]) {
         TRY(write(child(type, i), *given, depth + 1));
         continue;
       }
       if (!field.default_value) return missing_at(value, field.name);
       const bool was_in_default = std::exchange(is_in_default_, true);
-      Matched<> done = write(child(type, i), *field.default_value, depth + 1);
+      Matched<> done = write(child(type, i), field.default_value->root(), depth + 1);
       is_in_default_ = was_in_default;
       if (done) continue;
       if (was_in_default) return done;
@@ -277,6 +298,8 @@ class AvroEncoder {
   const bool is_avro_json_;
   std::string& out_;
   MatchBudget budget_;
+  // For each field of each open record, this is its value, or null if the JSON does not have it.
+  std::vector<const JsonValue*> given_;
   bool is_in_default_ = false;
   bool has_named_branch_ = false;
   std::size_t watched_offset_ = 0;

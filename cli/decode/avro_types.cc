@@ -182,8 +182,8 @@ base::Result<> add_avro_field(const Json& field, AvroType& record) {
   TRY(add_name(attribute(field, "name"), record));
   record.fields.push_back({field["name"].get<std::string>()});
   if (!field.contains("default")) return {};
-  TRY_ASSIGN(JsonValue value, parse_json(field["default"].dump()));
-  record.fields.back().default_value = std::make_shared<JsonValue>(std::move(value));
+  TRY_ASSIGN(JsonDocument value, parse_json(field["default"].dump()));
+  record.fields.back().default_value = std::make_shared<JsonDocument>(std::move(value));
   return {};
 }
 

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <vector>
 
@@ -38,7 +39,12 @@ enum class AvroLogical { kNone, kDecimal, kUuid, kDate, kTime, kTimestamp, kLoca
 
 struct AvroField {
   std::string name;
-  std::shared_ptr<const JsonValue> default_value{};
+  std::shared_ptr<const JsonDocument> default_value{};
+};
+
+// This lets a map be searched without a copy of the name.
+struct AvroNameHash : std::hash<std::string_view> {
+  using is_transparent = void;  // NOLINT(readability-identifier-naming)
 };
 
 struct AvroType {
@@ -55,7 +61,8 @@ struct AvroType {
   // Only encoding needs the rest.
   std::int64_t precision = 0;  // If this is 0, a decimal may have any number of digits.
   std::vector<AvroField> fields{};
-  std::unordered_map<std::string, std::size_t> positions{};  // These are the fields or symbols by name.
+  // These are the fields or symbols by name.
+  std::unordered_map<std::string, std::size_t, AvroNameHash, std::equal_to<>> positions{};
 };
 
 struct AvroTypes {

@@ -21,10 +21,10 @@ base::Result<FieldEncoder> FieldEncoder::create(SharedSchema schema, std::option
 }
 
 base::Result<std::string> FieldEncoder::encode(std::string_view json) const {
-  TRY_ASSIGN(const JsonValue value, parse_json(json));
+  TRY_ASSIGN(const JsonDocument document, parse_json(json));
   std::string bytes = prefix_;
   bytes.reserve(prefix_.size() + json.size());
-  TRY(payload_.append(value, bytes));
+  TRY(payload_.append(document.root(), bytes));
   if (bytes.size() <= kPayloadBytesMax) return bytes;
   return base::fail(base::Errc::kLimitExceeded,
                     fmt::format("the payload exceeds {} MiB", kPayloadBytesMax >> 20));

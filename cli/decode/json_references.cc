@@ -48,7 +48,7 @@ base::Result<const JsonValue*> JsonReferences::load() {
 base::Result<const JsonValue*> JsonReferences::add_document(const std::string& uri, const std::string& text) {
   auto parsed = parse_json_leniently(text);
   if (!parsed) return base::fail(parsed.error().context(uri.empty() ? source_.texts.back().name : uri));
-  const JsonValue& document = documents_.emplace_back(std::move(*parsed));
+  const JsonValue& document = documents_.emplace_back(std::move(*parsed)).root();
   const auto entry = by_uri_.emplace(uri.substr(0, uri.find('#')), &document).first;
   TRY(index(document, {entry->first, &document, root_draft_}, Role::kSchema));
   return &document;
@@ -85,7 +85,7 @@ base::Result<> JsonReferences::index(const JsonValue& value, Scope scope, Role r
   if (value.is_object() && role == Role::kSchema) TRY(declare(value, scope));
   if (value.is_object()) scopes_[&value] = scope;
   for (const JsonValue& item : value.items) {
-    const std::string_view name = role == Role::kSchema ? std::string_view(item.name) : "";
+    const std::string_view name = role == Role::kSchema ? item.name : "";
     const bool is_data =
         role == Role::kData || name == "enum" || name == "const" || name == "default" || name == "examples";
     const bool is_map = name == "properties" || name == "patternProperties" || name == "definitions" ||

@@ -7,9 +7,9 @@
 // Errors:   kInvalidArgument.
 #pragma once
 
-#include <list>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "cli/decode/json_document.h"
 #include "cli/decode/schema.h"
@@ -46,7 +46,7 @@ class JsonReferences {
   const SchemaSource& source_;
   std::size_t bytes_;
   JsonDraft root_draft_ = JsonDraft::kLater;
-  std::list<JsonValue> documents_;
+  std::vector<JsonDocument> documents_;
   std::map<std::string, const JsonValue*> by_uri_;
   std::map<std::pair<const JsonValue*, std::string_view>, const JsonValue*> anchors_;
   std::map<const JsonValue*, Scope> scopes_;

@@ -170,7 +170,7 @@ std::string canonical_text(const JsonValue& value) {
   if (value.is_string()) return base::json_string(value.text);
   if (const auto number = ExactNumber::parse(value.text))
     return fmt::format("{}0{}e{}", number->is_negative ? "-" : "", number->digits, number->exponent);
-  if (!value.is_array() && !value.is_object()) return value.text;
+  if (!value.is_array() && !value.is_object()) return std::string(value.text);
   std::vector<std::string> items;
   for (const JsonValue& item : value.items)
     items.push_back(base::json_string(item.name) + canonical_text(item));
@@ -259,7 +259,7 @@ base::Result<> JsonRules::complete(JsonRule& rule) {
   }
 }
 
-base::Result<> JsonRules::add_pattern(const std::string& text) {
+base::Result<> JsonRules::add_pattern(std::string_view text) {
   constexpr std::size_t kPatternsMax = 1000;
   RE2::Options options(RE2::Quiet);
   options.set_max_mem(1 << 20);

@@ -69,7 +69,7 @@ std::string canonical_text(const JsonValue& value);
 
 // Returns the items of an array, or else the value itself.
 inline std::span<const JsonValue> one_or_many(const JsonValue& value) {
-  return value.is_array() ? std::span(value.items) : std::span(&value, 1);
+  return value.is_array() ? value.items : std::span(&value, 1);
 }
 
 class JsonRules {
@@ -87,7 +87,7 @@ class JsonRules {
  private:
   base::Result<> add_keyword(const JsonValue& schema, const JsonValue& argument);
   base::Result<> complete(JsonRule& rule);
-  base::Result<> add_pattern(const std::string& text);
+  base::Result<> add_pattern(std::string_view text);
 
   JsonReferences references_;
   const JsonValue* root_ = nullptr;

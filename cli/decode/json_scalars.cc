@@ -14,7 +14,7 @@ namespace penstock::decode {
 namespace {
 
 template <typename Number>
-bool parse_entirely(const std::string& text, Number& number) {
+bool parse_entirely(std::string_view text, Number& number) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   return error == std::errc() && end == text.data() + text.size();
 }

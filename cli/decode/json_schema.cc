@@ -2,9 +2,6 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
-#include "base/json_depth.h"
 #include "base/text_decoding.h"
 #include "cli/decode/json_validator.h"
 
@@ -14,16 +11,17 @@ namespace {
 class JsonSchema final : public Schema {
  public:
   explicit JsonSchema(const SchemaSource& source) : Schema(source) {
-    if (const auto root = parse_json_leniently(source.texts.back().text))
-      title_ = base::replace_invalid_utf8(root->string_at("title").substr(0, kSchemaNameBytesMax));
+    if (const auto document = parse_json_leniently(source.texts.back().text))
+      title_ = base::replace_invalid_utf8(document->root().string_at("title").substr(0, kSchemaNameBytesMax));
   }
 
   base::Result<std::string_view> decode(const Payload& encoded, JsonWriter& out) const override {
     std::string_view payload = encoded.bytes;
-    if (base::is_json_deeper_than(payload, kNestingMax)) TRY(out.check(kNestingMax + 1));
-    // The parser would take a zero byte for the end of the text.
-    if (payload.contains('\0') || !nlohmann::json::accept(payload))
+    JsonHandler any_value;
+    if (const auto read = read_json(payload, {.depth_max = kNestingMax}, any_value); !read) {
+      if (read.error().cause == JsonError::Cause::kTooDeep) TRY(out.check(kNestingMax + 1));
       return base::fail(base::Errc::kCorrupt, "the payload is not valid JSON");
+    }
     if (payload.starts_with(base::kByteOrderMark)) payload.remove_prefix(base::kByteOrderMark.size());
     bool is_in_string = false;
     for (std::size_t i = 0; i < payload.size(); ++i) {
@@ -66,7 +64,7 @@ bool has_json_schema_keyword(const JsonValue& schema) {
 
 bool looks_like_json_schema(std::string_view text) {
   const auto schema = parse_json_leniently(text);
-  return schema && has_json_schema_keyword(*schema);
+  return schema && has_json_schema_keyword(schema->root());
 }
 
 SharedSchema json_schema(const SchemaSource& source) { return std::make_shared<JsonSchema>(source); }

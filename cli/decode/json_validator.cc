@@ -104,7 +104,7 @@ class JsonValidator {
       case kPattern:
       case kFormat:
         if (rule.keyword == kPattern ? matches(argument.text, value.text)
-                                     : find_format_check(argument.text)(value.text))
+                                     : find_format_check(argument.text)(std::string(value.text)))
           return {};
         return expected_at(value, fmt::format("the {} {}", argument.name, brief_text(argument)));
       case kItems:
@@ -129,8 +129,8 @@ class JsonValidator {
     return {};
   }
 
-  bool matches(std::string_view pattern, const std::string& text) const {
-    return RE2::PartialMatch(text, rules_.pattern(pattern));
+  bool matches(std::string_view pattern, std::string_view text) const {
+    return RE2::PartialMatch({text.data(), text.size()}, rules_.pattern(pattern));
   }
 
   Matched<> check_allowed(const JsonRule& rule, const JsonValue& value) {
@@ -138,7 +138,7 @@ class JsonValidator {
     TRY(budget_.spend(value, 0, text.size() / 8));
     if (rule.allowed.contains(text)) return {};
     if (value.is_array() || value.is_object())
-      return mismatch_at(value, "it differs from the schema's " + rule.argument->name);
+      return mismatch_at(value, fmt::format("it differs from the schema's {}", rule.argument->name));
     return expected_at(
         value, rule.argument->name == "enum" ? either_of(rule.argument->items) : brief_text(*rule.argument));
   }

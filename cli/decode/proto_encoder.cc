@@ -62,7 +62,7 @@ Matched<std::uint64_t> integer_bits(const JsonValue& value, bool is_zigzag = fal
 Matched<std::uint64_t> enum_bits(const FieldDescriptor& field, const JsonValue& value) {
   if (value.is_null() && can_hold_null(field)) return 0U;
   const auto& type = *field.enum_type();
-  if (const auto* symbol = value.is_string() ? type.FindValueByName(value.text) : nullptr)
+  if (const auto* symbol = value.is_string() ? type.FindValueByName(std::string(value.text)) : nullptr)
     return static_cast<std::uint64_t>(symbol->number());
   if (value.is_number()) {
     TRY_ASSIGN(const std::int32_t number, integer_of<std::int32_t>(value));
@@ -143,7 +143,7 @@ class ProtoEncoder {
     std::vector<const JsonValue*> by_oneof(static_cast<std::size_t>(message.oneof_decl_count()));
     for (const JsonValue& value : object.items) {
       if (&value == skipped) continue;
-      const FieldDescriptor* field = find_proto_field(message, value.name);
+      const FieldDescriptor* field = find_proto_field(message, std::string(value.name));
       if (field == nullptr) return mismatch_at(value, message.full_name() + " has no such field");
       if (value.is_null() && (field->is_repeated() || !can_hold_null(*field))) continue;
       given.push_back({field, &value});
@@ -156,7 +156,7 @@ class ProtoEncoder {
     const auto number_of = [](const GivenField& one) { return one.field->number(); };
     std::ranges::sort(given, {}, number_of);
     if (const auto twice = std::ranges::adjacent_find(given, {}, number_of); twice != given.end())
-      return mismatch_at(*twice->value, "it is also given as " + std::next(twice)->value->name);
+      return mismatch_at(*twice->value, fmt::format("it is also given as {}", std::next(twice)->value->name));
     for (int i = 0; i < message.field_count(); ++i) {
       const FieldDescriptor& field = *message.field(i);
       if (field.is_required() && !std::ranges::binary_search(given, field.number(), {}, number_of))

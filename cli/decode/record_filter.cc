@@ -1,76 +1,82 @@
 #include "cli/decode/record_filter.h"
 
-#include <vector>
+#include <array>
 
 #include <re2/re2.h>
-#include <nlohmann/json.hpp>
 
 #include "base/json_depth.h"
 #include "base/json_string.h"
 #include "base/text.h"
+#include "cli/decode/json_reader.h"
 
 namespace penstock::decode {
+namespace {
 
-// Each handler returns whether parsing continues.
-class FieldFilter::Matcher final : public nlohmann::json::json_sax_t {
- public:
-  explicit Matcher(const FieldFilter& filter) : filter_(filter), rest_(filter.path_) {}
+constexpr JsonSyntax kFilterSyntax{.depth_max = base::kJsonDepthMax};
 
-  bool has_matched() const { return has_matched_; }
+// Holds the value of a JSON text that is a single scalar.
+struct JsonScalar final : JsonHandler {
+  // Returns false if the text is anything else.
+  bool read(std::string_view json) { return read_json(json, {.depth_max = 0}, *this).has_value(); }
 
-  bool null() override { return scalar(filter_.literal_ == "null"); }
-  bool boolean(bool value) override { return scalar(filter_.literal_ == (value ? "true" : "false")); }
-  bool number_integer(std::int64_t value) override { return number(std::to_string(value)); }
-  bool number_unsigned(std::uint64_t value) override { return number(std::to_string(value)); }
-  bool number_float(double, const std::string& text) override { return number(text); }
-  bool string(std::string& value) override { return scalar(filter_.unquoted_ == value); }
-  bool binary(binary_t&) override { return true; }
-  bool start_array(std::size_t) override { return true; }
-  bool end_array() override { return true; }
-  bool parse_error(std::size_t, const std::string&, const nlohmann::json::exception&) override {
-    return false;
-  }
-
-  bool start_object(std::size_t) override {
-    parents_.push_back(rest_);
-    return std::ssize(parents_) <= base::kJsonDepthMax;
-  }
-
-  bool key(std::string& name) override {
-    const Rest& parent = parents_.back();
-    const bool is_on_path =
-        parent && parent->starts_with(name) && parent->substr(name.size()).starts_with('.');
-    rest_ = is_on_path ? Rest(parent->substr(name.size() + 1)) : std::nullopt;
+  bool scalar(JsonKind its_kind, std::string_view its_text) override {
+    kind = its_kind;
+    text = its_text;
     return true;
   }
 
-  bool end_object() override {
-    rest_ = parents_.back();
-    parents_.pop_back();
+  JsonKind kind = JsonKind::kNull;
+  std::string text;
+};
+
+}  // namespace
+
+class FieldFilter::Matcher final : public JsonHandler {
+ public:
+  explicit Matcher(const FieldFilter& filter) : filter_(filter) {}
+
+  bool has_matched() const { return has_matched_; }
+
+  bool scalar(JsonKind kind, std::string_view text) override {
+    has_matched_ = matched_bytes_ == filter_.path_.size() && is_wanted(kind, text);
+    return !has_matched_;
+  }
+
+  bool key(std::string_view name) override {
+    const std::size_t parent = parents_[depth_ - 1];
+    matched_bytes_ = kOffPath;
+    if (parent == kOffPath) return true;
+    const std::string_view rest = std::string_view(filter_.path_).substr(parent);
+    if (rest.size() > name.size() && rest[name.size()] == '.' && rest.starts_with(name))
+      matched_bytes_ = parent + name.size() + 1;
+    return true;
+  }
+
+  bool open(JsonKind) override {
+    parents_[depth_++] = matched_bytes_;
+    return true;
+  }
+
+  bool close() override {
+    matched_bytes_ = parents_[--depth_];
     return true;
   }
 
  private:
-  // This is the part of the path below a value, or nothing if the value is not on the path.
-  using Rest = std::optional<std::string_view>;
+  static constexpr std::size_t kOffPath = std::string_view::npos;
 
-  bool is_at_field() const { return rest_ && rest_->empty(); }
-
-  // A double would round long IDs and decimals.
-  bool number(std::string_view text) {
-    if (!filter_.number_ || !is_at_field()) return true;
-    const auto value = ExactNumber::parse(text);
-    return scalar(value && std::is_eq(value->compare(*filter_.number_)));
-  }
-
-  bool scalar(bool is_equal) {
-    has_matched_ = is_equal && is_at_field();
-    return !has_matched_;
+  bool is_wanted(JsonKind kind, std::string_view text) const {
+    if (kind == JsonKind::kString) return text == filter_.unquoted_;
+    if (kind != JsonKind::kNumber) return text == filter_.literal_;
+    // A double would round long IDs and decimals.
+    const auto value = filter_.number_ ? ExactNumber::parse(text) : std::nullopt;
+    return value && std::is_eq(value->compare(*filter_.number_));
   }
 
   const FieldFilter& filter_;
-  Rest rest_;
-  std::vector<Rest> parents_;
+  std::size_t matched_bytes_ = 0;  // This much of the path leads to the current value, unless it is kOffPath.
+  std::array<std::size_t, kFilterSyntax.depth_max> parents_;
+  std::size_t depth_ = 0;
   bool has_matched_ = false;
 };
 
@@ -93,15 +99,17 @@ base::Result<FieldFilter> FieldFilter::parse(std::string_view text) {
   FieldFilter filter;
   filter.path_ = std::string(path) + '.';
   filter.literal_ = base::trim(text.substr(equals + 1));
-  const auto value = nlohmann::json::parse(filter.literal_, nullptr, false);
-  filter.unquoted_ = value.is_string() ? value.get<std::string>() : filter.literal_;
-  if (value.is_number()) filter.number_ = ExactNumber::parse(filter.literal_);
+  filter.unquoted_ = filter.literal_;
+  if (JsonScalar value; value.read(filter.literal_)) {
+    if (value.kind == JsonKind::kString) filter.unquoted_ = value.text;
+    if (value.kind == JsonKind::kNumber) filter.number_ = ExactNumber::parse(value.text);
+  }
   return filter;
 }
 
 bool FieldFilter::matches(std::string_view json) const {
   Matcher matcher(*this);
-  nlohmann::json::sax_parse(json, &matcher);
+  (void)read_json(json, kFilterSyntax, matcher);
   return matcher.has_matched();
 }
 
@@ -123,9 +131,9 @@ bool TextFilter::matches(std::optional<std::string_view> bytes) const {
   const char* copied = rest.data();
   for (re2::StringPiece quoted; RE2::FindAndConsume(&rest, kJsonString, &quoted);) {
     if (quoted.find('\\') == re2::StringPiece::npos) continue;
-    const auto text = nlohmann::json::parse(quoted.begin(), quoted.end(), nullptr, false);
-    if (!text.is_string()) continue;
-    unescaped.append(copied, quoted.begin() + 1).append(text.get_ref<const std::string&>());
+    JsonScalar string;
+    if (!string.read({quoted.data(), quoted.size()})) continue;
+    unescaped.append(copied, quoted.begin() + 1).append(string.text);
     copied = quoted.end() - 1;
   }
   return RE2::PartialMatch(unescaped.append(copied, bytes->data() + bytes->size()), *pattern_);

@@ -1,6 +1,6 @@
 // Selects records by their key, by text, or by a field, for the console's search and `penstock consume`.
 //
-// Bounds:  it builds no tree, and stops at an object that is nested deeper than base::kJsonDepthMax.
+// Bounds:  it builds no tree, and stops at a value that is nested deeper than base::kJsonDepthMax.
 // Threads: a filter is immutable, so any thread may use it.
 #pragma once
 

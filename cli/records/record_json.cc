@@ -87,7 +87,7 @@ base::Result<std::optional<std::string>> read_part_bytes(const JsonValue& object
   }
   if (text == nullptr && is_required) return refuse(fmt::format("{} is missing", names.text));
   if (text == nullptr || text->is_null()) return std::nullopt;
-  if (text->is_string()) return text->text;
+  if (text->is_string()) return std::string(text->text);
   return refuse(
       fmt::format("{} must be a string or null; if it was decoded, consume it again with --raw", names.text));
 }
@@ -129,7 +129,8 @@ void write_record_json(std::string_view topic, const OutputRecord& record,
 }
 
 base::Result<InputRecord> read_record_json(std::string_view line) {
-  TRY_ASSIGN(const JsonValue json, decode::parse_json(line));
+  TRY_ASSIGN(const decode::JsonDocument document, decode::parse_json(line));
+  const JsonValue& json = document.root();
   TRY(check_field_names(json, {"key", "value", "headers", "timestamp", "partition", "topic", "offset",
                                kKeyNames.base64, kValueNames.base64, kKeyNames.error, kValueNames.error}));
   InputRecord record;

@@ -115,7 +115,7 @@ class ReleaseTest(unittest.TestCase):
         self.assertEqual(versions["penstock"], VERSION)
         openssl = "libssl3t64" if "libssl3t64" in versions else "libssl3"
         for package in ("libc6", openssl, "librdkafka1", "bash", "netcat-openbsd", "ca-certificates", "libavro-dev", "libprotobuf-dev",
-                        "nlohmann-json3-dev"):
+                        "nlohmann-json3-dev", "rapidjson-dev"):
             self.assertEqual(versions[package], run(["dpkg-query", "-W", "-f=${Version}", package]).stdout)
 
     @unittest.skipUnless(shutil.which("trivy") and shutil.which("go"), "trivy or go is not installed")

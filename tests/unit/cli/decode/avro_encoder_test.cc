@@ -18,6 +18,14 @@ std::string record(const std::string& name, const std::string& fields) {
   return R"({"type":"record","name":")" + name + R"(","fields":[)" + fields + "]}";
 }
 
+TEST(AvroEncoder, TakesFieldsInAnyOrder) {
+  const std::string schema = record("R", R"({"name":"a","type":"int"},{"name":"r","type":["null","R"]},)"
+                                         R"({"name":"c","type":"int","default":9})");
+  EXPECT_EQ(avro(schema, R"({"c":3,"r":{"r":null,"a":2},"a":1})"),
+            R"({"a":1,"r":{"a":2,"r":null,"c":9},"c":3})");
+  EXPECT_EQ(avro(schema, R"({"a":"x","c":3,"d":4})"), "error: field d: R has no such field");
+}
+
 TEST(AvroEncoder, DecodedValuesEncodeBack) {
   const std::pair<const char*, const char*> cases[] = {
       {R"({"type":"array","items":"float"})", R"([-0,1e-45,3.4028235e+38,"NaN","-Infinity"])"},

@@ -61,6 +61,17 @@ std::string one_of_names(std::span<const std::string> names) {
                      shown < names.size() ? ", ..." : "");
 }
 
+// Returns the number of fields if none has the name.
+std::size_t field_position(const AvroType& record, std::string_view name) {
+  // Most names differ in length, so a short search is faster than a hash.
+  constexpr std::size_t kSearchedMax = 24;
+  if (record.fields.size() <= kSearchedMax)
+    return static_cast<std::size_t>(std::ranges::find(record.fields, name, &AvroField::name) -
+                                    record.fields.begin());
+  const auto found = record.positions.find(name);
+  return found == record.positions.end() ? record.fields.size() : found->second;
+}
+
 class AvroEncoder {
  public:
   AvroEncoder(const AvroTypes& types, bool is_avro_json, std::string& out)
@@ -182,9 +193,8 @@ class AvroEncoder {
     for (const JsonValue& field : object.items) {
       // Most fields follow the same field as in the schema, and then need no lookup.
       if (position == type.fields.size() || type.fields[position].name != field.name) {
-        const auto found = type.positions.find(field.name);
-        if (found == type.positions.end()) return mismatch_at(field, type.full_name + " has no such field");
-        position = found->second;
+        position = field_position(type, field.name);
+        if (position == type.fields.size()) return mismatch_at(field, type.full_name + " has no such field");
       }
       given_[start + position++] = &field;
     }

@@ -57,12 +57,16 @@ class JsonTreeBuilder final : public JsonHandler {
   }
 
   bool scalar(JsonKind kind, std::string_view text) override {
-    values_.emplace_back(kind, depth_, text, std::exchange(name_, {}));
+    JsonValue& value = std::exchange(is_after_key_, false) ? values_.back() : values_.emplace_back();
+    value.kind = kind;
+    value.depth = depth_;
+    value.text = text;
     return ++count_ <= kJsonValuesMax || stop("the JSON has more than a million values");
   }
 
   bool key(std::string_view name) override {
-    name_ = name;
+    values_.emplace_back().name = name;
+    is_after_key_ = true;
     return true;
   }
 
@@ -142,7 +146,7 @@ class JsonTreeBuilder final : public JsonHandler {
   std::array<std::uint32_t, kNestingMax + 1> starts_{};
   int depth_ = 0;
   std::size_t count_ = 0;
-  std::string_view name_;
+  bool is_after_key_ = false;
   std::string stop_reason_;
 };
 

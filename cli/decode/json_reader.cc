@@ -40,7 +40,14 @@ class JsonStream {
   using Ch = char;
 
   JsonStream(char* text, std::size_t offset, bool& is_utf8)
-      : text_(text), read_(text + offset), is_utf8_(&is_utf8) {}
+      : read_(text + offset), text_(text), is_utf8_(&is_utf8) {}
+  // The parser copies the stream before each token and back after it. A default copy would load the position
+  // in a wide move right after it was stored, which stalls the CPU.
+  JsonStream(const JsonStream& other) : read_(other.read_), text_(other.text_), is_utf8_(other.is_utf8_) {}
+  JsonStream& operator=(const JsonStream& copy) {
+    read_ = copy.read_;
+    return *this;
+  }
 
   char Peek() const { return *read_; }
   char Take() { return *read_++; }
@@ -65,10 +72,10 @@ class JsonStream {
   }
 
  private:
-  char* text_;
   char* read_;
   char* write_ = nullptr;
   unsigned written_bits_ = 0;
+  char* text_;
   bool* is_utf8_;
 };
 
@@ -126,7 +133,7 @@ class JsonEvents : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, JsonEv
 }  // namespace
 }  // namespace penstock::decode
 
-// The parser then keeps the stream in registers. It also needs the copy to find the start of a number.
+// The parser needs a copy of the stream to find the start of a number.
 template <>
 struct rapidjson::StreamTraits<penstock::decode::JsonStream> {
   static constexpr int copyOptimization = 1;  // NOLINT(readability-identifier-naming)

@@ -26,6 +26,15 @@ TEST(AvroEncoder, TakesFieldsInAnyOrder) {
   EXPECT_EQ(avro(schema, R"({"a":"x","c":3,"d":4})"), "error: field d: R has no such field");
 }
 
+TEST(AvroEncoder, FindsTheFieldsOfAWideRecord) {
+  std::string fields = R"({"name":"first","type":"int"})";
+  for (int i = 0; i < 30; ++i)
+    fields += R"(,{"type":"int","default":0,"name":"f)" + std::to_string(i) + "\"}";
+  EXPECT_EQ(encoded(SchemaType::kAvro, record("R", fields), R"({"f29":2,"first":1})"),
+            "\2" + std::string(29, '\0') + "\4");
+  EXPECT_EQ(avro(record("R", fields), R"({"f30":2})"), "error: field f30: R has no such field");
+}
+
 TEST(AvroEncoder, DecodedValuesEncodeBack) {
   const std::pair<const char*, const char*> cases[] = {
       {R"({"type":"array","items":"float"})", R"([-0,1e-45,3.4028235e+38,"NaN","-Infinity"])"},

@@ -58,7 +58,8 @@ penstock_shared_unit(broker_replication speed NO_EXCEPTIONS broker/replication/ 
 penstock_shared_unit(cli_records speed "cli/records/(console_(formatter|sink)|line_reader|record_(decoder|encoder|input|json|printer))"
                      "cli/producer/(accumulator|batching_producer|record_chunk|record_feeder)"
                      "cli/records/(consumer_positions|fetch_resumer|topic_consumer)" cli/commands/consume.cc cli/consumer/batch_reader
-                     "cli/decode/json_(document|reader|writer)" "cli/framework/(interrupt|output)")
+                     "cli/decode/(avro_(encoder|scalars)|exact_number|field_encoder|json_(document|reader|scalars|writer)|logical_values)"
+                     "cli/framework/(interrupt|output)")
 
 # The simulation and the operator's tests spend their time in these, so optimizing them saves more than it costs.
 penstock_shared_unit(kafka_messages size NO_EXCEPTIONS generated/kafka/messages/ "kafka/(client|groups)/")

@@ -54,6 +54,7 @@ endfunction()
 penstock_shared_unit(kafka_core speed "(base|base/aio|kafka)/[^/]+$" "kafka/client/(connection|link|secure_transport)")
 penstock_shared_unit(broker_storage speed "broker/(storage|net)/[^/]+$")
 penstock_shared_unit(broker_replication speed NO_EXCEPTIONS broker/replication/ broker/server/dispatch/
+                     "broker/traffic/(client_zones|tally)"
                      "broker/handlers/(handler\\.|records/(fetch|partition_lookup|produce|replica_waits))")
 penstock_shared_unit(cli_records speed "cli/records/(console_(formatter|sink)|line_reader|record_(decoder|encoder|input|json|printer))"
                      "cli/producer/(accumulator|batching_producer|record_chunk|record_feeder)"
@@ -71,7 +72,7 @@ if(PENSTOCK_TESTS)
   penstock_shared_unit(tests_sim size tests/sim/)
 endif()
 
-penstock_shared_unit(broker_handlers none NO_EXCEPTIONS "broker/(coordinator|handlers|metrics|peers|share)/")
+penstock_shared_unit(broker_handlers none NO_EXCEPTIONS "broker/(coordinator|handlers|metrics|peers|share|traffic)/")
 penstock_shared_unit(broker_server none broker/)
 penstock_shared_unit(cli_commands none "cli/(commands|console|import|backup)/")
 penstock_shared_unit(cli none cli/)

@@ -29,7 +29,7 @@ set(PENSTOCK_TESTS_ON_9092 "^integration\\.quickstart\\." "^histories\\.replay$"
 set(PENSTOCK_TESTS_THAT_WAIT
     "^integration\\.(console|kube|metrics|releases)\\."
     "^integration\\.quorum\\.(admin_port|snapshots|static)_test$" "^integration\\.broker\\.(lost_metadata|stop)_test$"
-    "^integration\\.client\\.(groups|lag|tools_in_trouble|verbs|where)_test$" "^integration\\.replication\\.min_isr_test$"
+    "^integration\\.client\\.(groups|lag|tools_in_trouble|verbs|where)_test$" "^integration\\.replication\\.(min_isr|zone_reads)_test$"
     "^integration\\.(backup|mirror)\\." "^integration\\.broker\\.(compaction|config_safety|file_sweep)_test$"
     "^integration\\.(environment|local|tiered)\\." "^troubles\\." "^faults\\.outages\\."
     "^integration\\.(broker\\.full_disk|format\\.check|objects\\.seaweedfs|quorum\\.(quorum|stop)|replication\\.(filling_topic|full_disks))_test$"

@@ -37,7 +37,7 @@ penstock_module(broker/handlers NO_EXCEPTIONS SMALL "[a-z]+/(${small})"
        broker/coordinator/group/streams
        broker/coordinator/group/consumer broker/coordinator/group/share
        broker/coordinator/runtime broker/controller broker/health broker/metadata broker/replication broker/security
-       broker/peers broker/raft broker/share broker/storage kafka kafka/client kafka/config base base/aio)
+       broker/peers broker/raft broker/share broker/storage broker/traffic kafka kafka/client kafka/config base base/aio)
 penstock_precompile(broker/handlers <base/config.h> <broker/handlers/access.h> <broker/metadata/controller_api.h>
                     <broker/metadata/image.h> <broker/coordinator/group/group_coordinators.h>
                     <broker/replication/replica_manager.h>)

@@ -30,6 +30,12 @@
 #include "kafka/client_software.h"
 #include "kafka/codec.h"
 #include "kafka/records_ref.h"
+#include "kafka/traffic_zone.h"
+
+namespace penstock::traffic {
+struct ClientPlace;
+class Tally;
+}  // namespace penstock::traffic
 
 namespace penstock::handlers {
 
@@ -70,6 +76,12 @@ struct RequestContext {
   bool is_timed = false;  // A request_percentage quota counts the work that is done before the first wait.
   std::shared_ptr<void>* implicit_session = nullptr;  // See net::Session.
   base::MemoryCharge* reserved = nullptr;             // See net::Frame. A LongPoll takes it over.
+  traffic::Tally* traffic = nullptr;      // It is that of this reactor. If it is null, nothing is counted.
+  traffic::ClientPlace* place = nullptr;  // It belongs to the connection, and may be null.
+  // The zone follows from the address, unless Fetch knows the rack. Fetch also sets the follower.
+  kafka::TrafficZone zone = kafka::TrafficZone::kUnknown;
+  std::int32_t follower_id = -1;
+  bool is_use_of_topics = true;  // It is false for the brokers' own jobs.
 };
 
 // The encoded response body, ready to be framed.

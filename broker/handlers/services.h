@@ -41,6 +41,10 @@ class ShareManager;
 namespace penstock::security {
 class Authorizer;
 }
+namespace penstock::traffic {
+class Account;
+class ClientZones;
+}  // namespace penstock::traffic
 
 namespace penstock::handlers {
 
@@ -85,6 +89,10 @@ struct Services {
   BackupGuards* backup_guards = nullptr;      // If it is null, no backup or restore affects requests.
   RefreshPrompts* refresh_prompts = nullptr;  // If it is null, no client is prompted.
   std::vector<TopicTally*> tallies{};         // Of each reactor of the listener, or none.
+  // Without these, no traffic is counted and no client's zone is known.
+  traffic::Account* traffic = nullptr;
+  std::vector<traffic::Tally*> traffic_tallies{};
+  traffic::ClientZones* client_zones = nullptr;
 };
 
 }  // namespace penstock::handlers

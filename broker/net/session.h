@@ -38,6 +38,7 @@ struct Session {
   base::MonoTime refresh_prompted_at = base::MonoTime::min();  // See handlers::RefreshPrompts.
   // This is a handlers::ImplicitSession, or null. It is released when the connection closes.
   std::shared_ptr<void> implicit_session{};
+  std::shared_ptr<void> place{};  // This is a traffic::ClientPlace, or null.
 
   bool is_classified = false;  // A request has shown whether the client is a node of the cluster.
   // While this is set, the connection counts against the limit for nodes instead of that for clients.

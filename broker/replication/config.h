@@ -84,8 +84,8 @@ struct ReplicationConfig : base::ConfigSection {
       {.one_of = {"", "RackAwareReplicaSelector", "org.apache.kafka.common.replica.RackAwareReplicaSelector",
                   "LeaderSelector", "org.apache.kafka.common.replica.LeaderSelector"}},
       base::Update::kReadOnly,
-      "Selects the replica that consumers fetch from: the leader by default, or one in the consumer's rack "
-      "with org.apache.kafka.common.replica.RackAwareReplicaSelector."};
+      "Selects the replica that consumers fetch from: by default the one in the consumer's rack, or always "
+      "the leader with LeaderSelector."};
   base::Key<std::int64_t> high_watermark_checkpoint_interval_ms{
       this,
       "replica.high.watermark.checkpoint.interval.ms",
@@ -204,6 +204,7 @@ struct ReplicationConfig : base::ConfigSection {
     return base::saturating_ms(scrub_interval_ms() == 0 ? 0
                                                         : std::max<std::int64_t>(scrub_interval_ms(), 200));
   }
+  bool allows_follower_reads() const { return !replica_selector().ends_with("LeaderSelector"); }
   bool is_rack_aware() const { return replica_selector().ends_with("RackAwareReplicaSelector"); }
 };
 

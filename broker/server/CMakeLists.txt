@@ -5,7 +5,7 @@ penstock_module(broker/server FOLDERS admin auth check config dispatch env forma
        broker/coordinator/runtime broker/node broker/controller broker/metadata broker/maintenance broker/replication broker/security
        broker/raft broker/storage broker/security/login kafka/client kafka/sasl kafka/tls kafka base base/aio base/net
        kafka/tls/serving kafka/config broker/server/container broker/share broker/remote broker/tiering base/objects base/transfer
-       kafka/objects kafka/account kafka/backup broker/backup broker/health broker/peers broker/mirror kafka/mirror
+       kafka/objects kafka/account kafka/backup broker/backup broker/health broker/peers broker/mirror kafka/mirror broker/traffic
   LIBS OpenSSL::Crypto nlohmann_json::nlohmann_json)
 penstock_precompile(broker/server <base/config.h> <base/disk.h> <base/log.h> <base/aio/sleep.h>
                     <broker/handlers/handler.h> <broker/node/metadata_node.h>

@@ -60,6 +60,7 @@ aio::Task<base::Result<>> Node::start_broker() {
   backups.start();
   mirrors.start();
   if (!initial_topics.empty()) co_await create_topics();
+  co_await traffic.start();
   co_await listeners.accept_clients();
   co_return base::Result<>{};
 }
@@ -87,6 +88,7 @@ aio::Task<base::Result<>> Node::stop_broker() {
   shares.begin_stop();
   co_await metrics.stop();
   co_await listeners.stop_broker_listeners();
+  co_await traffic.stop();
   co_await shares.stop_partitions();
   co_await membership.stop_background_work();
   co_await groups.stop();

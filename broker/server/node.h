@@ -17,6 +17,7 @@
 #include "broker/server/subsystems/quorum.h"
 #include "broker/server/subsystems/shares.h"
 #include "broker/server/subsystems/tiering.h"
+#include "broker/server/subsystems/traffic.h"
 
 namespace penstock::server {
 
@@ -38,6 +39,7 @@ struct Node {
   TieringSubsystem tiering{context, replication, membership, objects, transfers};
   BackupSubsystem backups{context, replication, objects, transfers};
   MirrorSubsystem mirrors{context, replication, transfers};
+  TrafficSubsystem traffic{context};
   MetricsSubsystem metrics{context, replication};
   ListenerSubsystem listeners{context, security, requests, metrics};
   HealthSubsystem health{context, security, listeners};

@@ -5,6 +5,7 @@
 #include "broker/metadata/features.h"
 #include "broker/metadata/image_source.h"
 #include "broker/raft/quorum_service.h"
+#include "broker/traffic/client_zones.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/api_versions_request.h"
 #include "kafka/messages/api_versions_response.h"
@@ -56,6 +57,10 @@ aio::Task<ApiVersionsResponse> handle_api_versions(RequestContext& context, ApiV
     co_return response;
   }
   context.software = kafka::client_software_of(request.client_software_name, request.client_software_version);
+  if (context.place != nullptr) {
+    context.place->recovers_from_follower =
+        traffic::recovers_from_follower(request.client_software_name, request.client_software_version);
+  }
   response.error_code = kafka::to_wire(check_addressee(context, request));
   if (response.error_code != 0) co_return response;
   if (is_health_report(context, request)) co_return context.services.health->receive(request.health);

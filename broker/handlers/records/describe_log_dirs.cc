@@ -8,6 +8,7 @@
 #include "base/aio/sleep.h"
 #include "broker/handlers/access.h"
 #include "broker/handlers/records/replica_waits.h"
+#include "broker/handlers/records/traffic_report.h"
 #include "broker/metadata/image_source.h"
 #include "broker/replication/visit.h"
 #include "kafka/error_codes.h"
@@ -45,6 +46,10 @@ void add_replicas(const metadata::Topic& topic, std::int32_t self, const std::se
 aio::Task<DescribeLogDirsResponse> handle_describe_log_dirs(RequestContext& context,
                                                             DescribeLogDirsRequest request) {
   DescribeLogDirsResponse response;
+  if (request.include_traffic) {
+    response.traffic = co_await visible_traffic(context, request.include_traffic_history);
+    if (request.topics && request.topics->empty()) co_return response;
+  }
   if (!may_on_cluster(context, security::Operation::kDescribe)) {
     response.error_code = kafka::to_wire(ErrorCode::kClusterAuthorizationFailed);
     co_return response;

@@ -11,9 +11,11 @@
 #include "base/metrics.h"
 #include "broker/handlers/access.h"
 #include "broker/handlers/records/fetch_session.h"
+#include "broker/handlers/records/fetch_zone.h"
 #include "broker/handlers/records/implicit_session.h"
 #include "broker/handlers/records/long_poll.h"
 #include "broker/handlers/records/partition_lookup.h"
+#include "broker/handlers/records/record_traffic.h"
 #include "broker/handlers/records/refresh_prompts.h"
 #include "broker/handlers/records/replica_waits.h"
 #include "broker/handlers/records/topic_tally.h"
@@ -42,8 +44,6 @@ base::CounterArray fetch_errors("penstock_fetch_errors_total", "Partition-level 
 
 // Nobody waits longer, whatever the request says.
 constexpr std::int32_t kWaitMsMax = 300'000;
-// From here on consumers may read from a follower, and say where they are.
-constexpr std::int16_t kFirstVersionWithRack = 11;
 // This is about what a partition takes while its fetch waits. An idle one is only a row of the request.
 constexpr std::size_t kFetchedPartitionCostBytes = 1200;
 constexpr std::size_t kIdlePartitionCostBytes = 128;
@@ -150,7 +150,7 @@ class Fetch {
         here_(here),
         request_(std::move(request)),
         terms_(terms_of(request_, context.services.replicas->config().fetch_bytes_max())),
-        rack_(rack_of_reader()) {}
+        zone_(context, request_, terms_.replica_id) {}
 
   aio::Task<FetchResponse> run() {
     context_.is_of_follower = terms_.is_follower() && may_on_cluster(context_, Operation::kClusterAction);
@@ -169,6 +169,7 @@ class Fetch {
     const auto serve_here = [this, &disconnected] { return serve(disconnected); };
     const FetchAnswer answer = co_await aio::call_on(context_.reactor, here_, serve_here);
     for (const std::size_t i : positions_) count_traffic(session_.targets[i], results_[i]);
+    zone_.finish();
     FetchResponse response;
     response.error_code = kafka::to_wire(answer.error);
     response.session_id = answer.session_id;
@@ -252,7 +253,7 @@ class Fetch {
     current.acl_version = image_->acls().version();
     current.principal = context_.principal;
     current.host = context_.client_host;
-    current.rack = rack_;
+    current.rack = zone_.rack();
     return current;
   }
 
@@ -265,8 +266,7 @@ class Fetch {
       if (result.error_code != 0 || result.high_watermark != target.partition.fetch_offset ||
           result.records->size() > 0 || result.preferred_read_replica >= 0)
         continue;
-      replication::FetchItem item =
-          item_of(target, {topic_id_of(target), kafka::PartitionId(target.partition.partition)});
+      replication::FetchItem item = item_of(target, key_of(target));
       idle.positions.push_back(i);
       idle.partitions.push_back({.key = item.key,
                                  .request = item.request,
@@ -380,13 +380,13 @@ class Fetch {
     item.request.last_fetched_epoch = kafka::LeaderEpoch(target.partition.last_fetched_epoch);
     if (terms_.is_follower()) {
       if (is_registered()) item.follower = follower_of(target);
-      if (context_.services.replicas->config().is_rack_aware()) {
+      if (zone_.announces_high_watermark()) {
         item.known_high_watermark = kafka::Offset(target.told_high_watermark);
       }
     } else {
-      item.request.is_follower_enough = context_.api_version >= kFirstVersionWithRack;
+      item.request.is_follower_enough = context_.api_version >= kFirstFetchVersionWithRack;
       item.request.skips_tail_cache = is_memory_short_;
-      item.rack = rack_;
+      item.rack = zone_.rack_for(key);
     }
     return item;
   }
@@ -406,13 +406,6 @@ class Fetch {
     return broker != nullptr && broker->epoch == kafka::BrokerEpoch(terms_.replica_epoch);
   }
 
-  // Empty unless nearer replicas are to be named.
-  std::string rack_of_reader() const {
-    const bool is_asked = !terms_.is_follower() && context_.api_version >= kFirstVersionWithRack;
-    if (!is_asked || !context_.services.replicas->config().is_rack_aware()) return {};
-    return request_.rack_id;
-  }
-
   void count_error(ErrorCode error) const {
     fetch_errors.add(static_cast<std::size_t>(kafka::to_wire(error)));
     if (context_.trace != nullptr) context_.trace->note_error(error);
@@ -426,7 +419,12 @@ class Fetch {
     return last_topic_->id;
   }
 
+  replication::PartitionKey key_of(const FetchTarget& target) {
+    return {topic_id_of(target), kafka::PartitionId(target.partition.partition)};
+  }
+
   void count_traffic(const FetchTarget& target, const PartitionData& result) {
+    count_read(context_, key_of(target), result.records->size(), zone_.follows_zone());
     if (context_.tally == nullptr) return;
     context_.tally->of(topic_id_of(target))
         .count_fetch(static_cast<ErrorCode>(result.error_code), result.records->size(),
@@ -435,6 +433,13 @@ class Fetch {
 
   void fill(std::size_t i, FetchOutcome& outcome) {
     const FetchTarget& target = session_.targets[i];
+    if (outcome.read.error == ErrorCode::kNotLeaderOrFollower) {
+      if (const auto leader = zone_.leader_to_return_to(key_of(target))) {
+        outcome.read = {};
+        outcome.read.preferred_reader = *leader;
+      }
+    }
+    if (outcome.read.preferred_reader != kafka::kNoNode) zone_.note_redirect(key_of(target));
     if (!outcome.read.is_ok()) count_error(outcome.read.error);
     results_[i] = fetch_answer_of(target.partition.partition, outcome, terms_.isolation);
     if (context_.api_version < 12 || !tells_leader(outcome.read.error)) return;
@@ -467,7 +472,7 @@ class Fetch {
   aio::Reactor& here_;
   FetchRequest request_;
   const FetchTerms terms_;
-  const std::string rack_;
+  FetchZone zone_;
   const bool is_memory_short_ = is_memory_short(context_);
   bool prompts_refresh_ = false;
   base::Uuid prompted_topic_;

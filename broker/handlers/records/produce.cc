@@ -12,6 +12,7 @@
 #include "broker/handlers/configs/job_state.h"
 #include "broker/handlers/logger.h"
 #include "broker/handlers/records/partition_lookup.h"
+#include "broker/handlers/records/record_traffic.h"
 #include "broker/handlers/records/refresh_prompts.h"
 #include "broker/handlers/records/replica_waits.h"
 #include "broker/handlers/records/topic_tally.h"
@@ -269,6 +270,8 @@ class Produce {
       traffic.acks_one_produces += outcome.is_acks_one_replicated ? 1 : 0;
     }
     PartitionResponse& row = response_.responses[where.topic].partition_responses[where.partition];
+    if (outcome.end_offset > outcome.base_offset)
+      count_written(context_, {where.topic_id, kafka::PartitionId(row.index)}, where.bytes);
     row.base_offset = outcome.base_offset.value();
     row.log_append_time_ms = outcome.log_append_time_ms;
     row.log_start_offset = outcome.log_start_offset.value();

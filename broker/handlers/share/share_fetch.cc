@@ -7,6 +7,7 @@
 
 #include "base/aio/sleep.h"
 #include "broker/handlers/records/long_poll.h"
+#include "broker/handlers/records/record_traffic.h"
 #include "broker/handlers/records/replica_waits.h"
 #include "broker/handlers/records/topic_tally.h"
 #include "broker/handlers/services.h"
@@ -163,6 +164,7 @@ class ShareFetch {
       if (context_.tally != nullptr)
         context_.tally->of(keys[i].topic_id)
             .count_fetch(fetched[i].status.error, fetched[i].records.size(), false);
+      count_read(context_, keys[i], fetched[i].records.size());
       if (!fetched[i].is_empty()) results_[keys[i]].fetched = std::move(fetched[i]);
     }
   }

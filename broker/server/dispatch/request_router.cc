@@ -9,10 +9,13 @@
 #include "broker/handlers/audit/audited_apis.h"
 #include "broker/handlers/backup_guards.h"
 #include "broker/handlers/handler_table.h"
+#include "broker/handlers/records/fetch_zone.h"
 #include "broker/handlers/request_log.h"
+#include "broker/metadata/image_source.h"
 #include "broker/net/request_tally.h"
 #include "broker/server/dispatch/throttle.h"
 #include "broker/server/env/logger.h"
+#include "broker/traffic/tally.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/api_versions_response.h"
 #include "kafka/messages/request_header.h"
@@ -100,10 +103,42 @@ bool is_served_while_isolated(const net::Session& session, kafka::ApiKey key,
          key != kafka::ApiKey::kListOffsets;
 }
 
-// Tells the handler where to count. What it returns is to be held until the request has ended.
-std::unique_ptr<handlers::RequestTrace> observe(handlers::RequestContext& context,
-                                                const net::Session& session) {
+// Backups and the measurement of lag read topics that no application uses any more.
+bool is_own_job(const handlers::RequestContext& context) {
+  return context.software == kafka::ClientSoftware::kPenstock &&
+         (is_node_client_id(context.client_id, context.services.listener_kind) ||
+          context.client_id == "penstock-operator" || context.client_id == "penstock-doctor");
+}
+
+void locate_client(handlers::RequestContext& context, net::Session& session) {
   const handlers::Services& services = context.services;
+  if (services.client_zones == nullptr) return;
+  if (!session.place) session.place = std::make_shared<traffic::ClientPlace>();
+  context.place = static_cast<traffic::ClientPlace*>(session.place.get());
+  services.client_zones->locate(session.peer_host, *context.place);
+  if (context.place->zone.empty()) return;
+  const metadata::ImagePtr image = services.images->current();
+  context.zone = kafka::traffic_zone_of(handlers::rack_of(*image, services.node_id), context.place->zone);
+}
+
+void count_request_traffic(const handlers::RequestContext& context, std::size_t request_bytes,
+                           const handlers::Reply& reply) {
+  if (context.traffic == nullptr) return;
+  std::size_t response_bytes = reply.bytes.size();
+  for (const kafka::RecordsPiece& piece : reply.pieces) response_bytes += piece.records.size();
+  const auto counts = traffic::Counts::of_request(request_bytes, response_bytes, context.zone);
+  if (context.is_of_follower && context.follower_id >= 0)
+    return context.traffic->count_follower({context.follower_id, context.zone}, counts);
+  const std::string_view client_id = context.client_id ? std::string_view(*context.client_id) : "";
+  context.traffic->count_client(context.principal, client_id, context.zone, counts);
+}
+
+// Tells the handler where to count. What it returns is to be held until the request has ended.
+std::unique_ptr<handlers::RequestTrace> observe(handlers::RequestContext& context, net::Session& session) {
+  const handlers::Services& services = context.services;
+  locate_client(context, session);
+  if (!services.traffic_tallies.empty()) context.traffic = services.traffic_tallies[session.lane];
+  context.is_use_of_topics = !is_own_job(context);
   if (!services.tallies.empty()) context.tally = services.tallies[session.lane];
   auto trace = services.request_log == nullptr ? nullptr : services.request_log->begin(context);
   context.trace = trace.get();
@@ -264,6 +299,7 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
   const auto trace = observe(context, session);
   handlers::Reply reply = co_await call_handler(*handler, context, reader.rest());
   costs_.note_response(handler->key, reply.bytes.size());
+  count_request_traffic(context, frame.bytes.size(), reply);
   if (trace) services_.request_log->end(context, header->correlation_id, frame.bytes.size(), reply);
   if (handler->key == kafka::ApiKey::kApiVersions) {
     session.software = context.software;

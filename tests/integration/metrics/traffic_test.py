@@ -1,0 +1,81 @@
+#!/usr/bin/env python3
+"""A broker's account of its traffic: who sees which names, its bounds, and the times of use."""
+import re
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+import kafka_schema
+from console import PASSWORDS, create_topics, fill_guarded, guarded_broker, produce, tell
+from penstock import kcat, metrics, wait_until
+from secure import Client
+
+
+class TrafficTest(unittest.TestCase):
+    def setUp(self):
+        directory = self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-traffic-"))
+        self.broker = guarded_broker(directory, {"penstock.traffic.interval.ms": 2400})
+        self.addCleanup(self.broker.stop)
+
+    def report(self):
+        return tell(self.broker, "DescribeLogDirs", 4, Topics=[], IncludeTraffic=True)["Traffic"]
+
+    def use_of(self, name):
+        rows = [row for row in self.report()["Topics"] if row["Name"] == name]
+        return rows and {key: rows[0][key] for key in ("LastWriteMs", "LastReadMs", "ObservedSinceMs")}
+
+    def test_acls_decide_who_sees_which_names(self):
+        fill_guarded(self.broker)
+        with Client(int(self.broker.logins.rpartition(":")[2])) as reader:
+            reader.log_in("SCRAM-SHA-512", "reader", PASSWORDS["reader"])
+
+            def reports():
+                own = reader.call("DescribeLogDirs", 4, client="mine", Topics=[], IncludeTraffic=True)["Traffic"]
+                whole = self.report()
+                has_both = {"User:reader", "User:ANONYMOUS"} <= {row["Principal"] for row in whole["Clients"]}
+                return has_both and own["Clients"] and len(own["Topics"]) > 1 and (own, whole)
+            own, whole = wait_until(reports, 60, "both users are counted")
+            self.assertNotEqual(reader.call("DescribeLogDirs", 4, Topics=None, IncludeTraffic=True)["ErrorCode"], 0)
+        self.assertEqual({row["Principal"] for row in own["Clients"]}, {"User:reader"})
+        self.assertEqual({row["Name"] for row in own["Topics"]}, {"public", "listed"})
+        self.assertEqual((own["HasFlows"], own["Flows"], whole["HasFlows"]), (False, [], True))
+        self.assertIn("secret", {row["Name"] for row in whole["Topics"]})
+
+    def test_the_heaviest_client_keeps_its_name_among_many(self):
+        with Client(self.broker.port) as client:
+            for start in range(0, 5000, 100):
+                names = ["heavy" if number % 10 == 0 else f"light-{number}" for number in range(start, start + 100)]
+                client.send(b"".join(kafka_schema.encode_request("Metadata", 4, {"Topics": []}, client=name) for name in names))
+                for _ in names:
+                    client.answer()
+
+        def requests():
+            found = {re.search(r'client_id="(.*)"', name)[1]: value for name, value in metrics(self.broker, "node").items()
+                     if name.startswith("penstock_client_requests_total")}
+            return sum(found.values()) >= 5000 and found
+        counted = wait_until(requests, 60, "all requests are counted")
+        self.assertLessEqual(len(counted), 101)
+        self.assertGreater(counted["heavy"], 450)
+
+    def test_times_of_use_survive_a_kill_and_are_unknown_after_corruption(self):
+        create_topics(self.broker, ["used"])
+        self.assertEqual(wait_until(lambda: self.use_of("used"), 60, "the topic is observed")["LastWriteMs"], -1)
+        produce(self.broker, "used", "a\n")
+        wait_until(lambda: self.use_of("used")["LastWriteMs"] > 0, 60, "the write is counted")
+        self.assertEqual(self.use_of("used")["LastReadMs"], -1)
+        kcat(self.broker, "-C", "-t", "used", "-c", "1")
+        use = wait_until(lambda: (found := self.use_of("used"))["LastReadMs"] > 0 and found, 60, "the read is counted")
+        file = self.broker.data / ".topic-use"
+        wait_until(lambda: f" {use['LastWriteMs']} {use['LastReadMs']} " in file.read_text(), 60, "the times are saved")
+        self.broker.kill()
+        self.broker.start()
+        self.assertEqual(self.use_of("used"), use)
+        self.broker.stop()
+        file.write_bytes(file.read_bytes()[:-20])
+        self.broker.start()
+        self.assertGreater(self.use_of("used")["ObservedSinceMs"], use["LastReadMs"])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

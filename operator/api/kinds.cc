@@ -48,6 +48,10 @@ constexpr auto kClusterFields = std::to_array<FieldEffect>({
     // A volume that the operator replaces is already lost.
     {"lostBrokers/policy lostBrokers/after"},
     {"portForward/user"},
+    {"defaultQuotas/*", kNone, is_any_change,
+     "the change applies at once to all clients without a quota of their own, and restarts no pod"},
+    {"clientZones/*", kNone, is_any_change,
+     "consumers without client.rack may read from other replicas, and no pod restarts"},
     {"portForward/listener", kRestart},
     {"voters version image topicDefaults/* resources/* podTemplate/* inheritedMetadata/* state nodeTLS",
      kRestart},

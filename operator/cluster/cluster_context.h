@@ -99,6 +99,7 @@ struct ClusterContext {
   std::optional<FeatureLevels> features{};  // The finalized levels, if a broker reported them in this pass.
   std::optional<resources::FaultTolerance> fault_tolerance{};  // It is unset if it is unknown.
   std::vector<Finding> findings{};                             // Of the steps so far.
+  std::optional<resources::ClientZonesStatus> client_zones{};  // It is unset if it is unknown.
   ObjectStorageState object_storage{};
   std::shared_ptr<const Json> restore{};  // It is the new status.restore if the restore step has run.
 
@@ -180,6 +181,9 @@ StepResult check_deletion_protection(ClusterContext& context);
 StepResult check_network_policy(ClusterContext& context);
 void add_safeguard_status(const ClusterContext& context, Json& status);
 StepResult relieve_cordoned(ClusterContext& context);
+StepResult reconcile_default_quotas(ClusterContext& context);
+StepResult reconcile_client_zones(ClusterContext& context);
+void add_client_zones_status(const ClusterContext& context, Json& status);
 StepResult merge_disruption_budgets(ClusterContext& context);
 StepResult reconcile_scale_down(ClusterContext& context);
 StepResult reconcile_quorum_voters(ClusterContext& context);

@@ -35,6 +35,8 @@ Json trim_node(const Json& node, const std::set<std::string>& labels) {
   if (is_cordoned(node)) kept["spec"]["unschedulable"] = true;
   if (const Json& taints = kube::list_at(node, "/spec/taints"); !taints.empty())
     kept["spec"]["taints"] = taints;
+  if (const Json& cidrs = kube::list_at(node, "/spec/podCIDRs"); !cidrs.empty())
+    kept["spec"]["podCIDRs"] = cidrs;
   if (const Json& addresses = kube::list_at(node, "/status/addresses"); !addresses.empty())
     kept["status"]["addresses"] = addresses;
   if (is_not_ready(node))

@@ -12,9 +12,12 @@ namespace penstock::reconcile {
 
 struct Store;
 
-// What is kept of a Node: these labels, its taints, and what the next four functions look at. The rest is
-// large and changes all the time, and there may be thousands of them. A label that the node does not have is
-// kept too, as null.
+// A Node can take 50 KB, because it lists all its images.
+inline constexpr int kNodesPerPage = 50;
+
+// What is kept of a Node: these labels, its taints and pod CIDRs, and what the next four functions look at.
+// The rest is large and changes all the time, and there may be thousands of them. A label that the node does
+// not have is kept too, as null.
 kube::Json trim_node(const kube::Json& node, const std::set<std::string>& labels);
 
 // Returns whether the node is cordoned, or an autoscaler has tainted it for removal.

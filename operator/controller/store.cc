@@ -62,10 +62,15 @@ Store::Store()
   nodes.set_trim([this](const kube::Json& node) { return trim_node(node, node_labels_); });
 }
 
-void Store::learn_label(const kube::Json& node, const std::string& label) {
+void Store::keep_label(const std::string& label) {
+  if (node_labels_.contains(label)) return;
   // Of clusters that are gone, or have another one by now. Those that are in use are learnt again.
   if (node_labels_.size() >= kNodeLabelsMax) node_labels_ = usual_labels();
   node_labels_.insert(label);
+}
+
+void Store::learn_label(const kube::Json& node, const std::string& label) {
+  keep_label(label);
   // It may be the version that is there, without the label.
   nodes.remove(node);
   nodes.put(node);

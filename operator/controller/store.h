@@ -45,6 +45,8 @@ struct Store {
   kube::ObjectCache disruption_budgets;
   // As trim_node() leaves them; of the whole Kubernetes cluster, so without a namespace.
   kube::ObjectCache nodes;
+  // From now on, the store keeps this label of every node that changes.
+  void keep_label(const std::string& label);
   // Takes a whole node, whose label was not kept. From now on it is, of every node that changes.
   void learn_label(const kube::Json& node, const std::string& label);
   enum class Sight { kNotYet, kRefused, kWhole };

@@ -159,6 +159,10 @@ std::optional<FieldError> find_cluster_fault(const KafkaCluster& cluster) {
   if (std::string overlap = find_prefix_overlap(cluster); !overlap.empty())
     return FieldError{"", std::move(overlap)};
   if (auto fault = find_listener_fault(cluster.security.listeners)) return fault;
+  if (cluster.client_zones) {
+    if (const auto ranges = cluster.client_zones->parse_ranges(); !ranges)
+      return FieldError{"spec.clientZones.ranges", ranges.error().what()};
+  }
   for (const Pool& pool : cluster.pools)
     if (auto fault = find_unusable_memory_limit(pool.resources_json, "spec.pools." + pool.name)) return fault;
   return find_unusable_memory_limit(cluster.resources_json, "spec");

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "operator/api/kinds.h"
 #include "operator/backup/backups.h"
+#include "operator/controller/nodes.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/resources/backup/restore.h"
 #include "operator/resources/desired/console.h"
@@ -36,8 +37,6 @@ constexpr auto kDriftInterval = base::seconds(20);
 // A cluster that does not respond must not delay the checks of the others.
 constexpr reconcile::QueueLimits kDriftLimits{.passes = 512, .passes_of_group = 512};
 constexpr auto kOwnImageRetryInterval = base::seconds(1);
-// Each may be 50 KB, with the names of all images that it has.
-constexpr int kNodesPerPage = 50;
 constexpr reconcile::QueueLimits kClusterLimits{.passes = 64, .passes_of_group = 64};
 // Each has the metadata of a whole cluster in memory.
 constexpr reconcile::QueueLimits kExaminationLimits{.passes = 2, .passes_of_group = 2};
@@ -121,7 +120,7 @@ void Operator::start() {
   }
   // Optional: nothing waits for it, and it may be refused.
   store_.nodes.set_listener([this](const Json& node, bool) { on_node_change(kube::name_of(node)); });
-  const kube::Selection all_nodes{.page_items = kNodesPerPage};
+  const kube::Selection all_nodes{.page_items = reconcile::kNodesPerPage};
   watches_.add(
       std::make_unique<kube::Informer>(reactor_, random_, client_, kube::kNodeKind, all_nodes, store_.nodes),
       reconcile::Watches::Need::kCurrent);

@@ -55,6 +55,9 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"cordons", relieve_cordoned},
     // Before all that may end the pass: nobody keeps a right for that.
     {"orphaned users", remove_orphaned_users},
+    // These two restart nothing, so they do not wait for a scale-down or a rolling restart.
+    {"default quotas", reconcile_default_quotas},
+    {"client zones", reconcile_client_zones},
     // Before everything that is made for as many brokers as there are.
     {"scale-down", reconcile_scale_down},
     // This precedes the restarts of a smaller quorum, a restore, and everything that can wait for long.
@@ -123,6 +126,8 @@ constexpr auto kHealingPipeline = std::to_array<StepRow<ClusterContext>>({
     {"racks", tell_racks},
     {"cordons", relieve_cordoned},
     {"orphaned users", remove_orphaned_users},
+    {"default quotas", reconcile_default_quotas},
+    {"client zones", reconcile_client_zones},
     {"lost brokers", replace_lost_brokers},
     {"throttles", remove_move_throttles},
 });

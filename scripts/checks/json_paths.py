@@ -19,8 +19,8 @@ IGNORED_FOLDERS = ("cli/import/", "operator/local/")
 KUBERNETES_FIELDS = {
     "spec": {"acquireTime", "affinity", "commonName", "containers", "csi", "dataSource", "dataSourceRef", "holderIdentity", "host",
              "ingress", "initContainers", "leaseDurationSeconds", "leaseTransitions", "limits", "loadBalancerClass", "maxUnavailable",
-             "nodeAffinity", "nodeName", "nodeSelector", "ordinals", "parentRefs", "ports", "renewTime", "selector", "storageClassName",
-             "taints", "template", "tolerations", "unschedulable", "volumeClaimTemplates", "volumeName", "volumes"},
+             "nodeAffinity", "nodeName", "nodeSelector", "ordinals", "parentRefs", "podCIDRs", "ports", "renewTime", "selector",
+             "storageClassName", "taints", "template", "tolerations", "unschedulable", "volumeClaimTemplates", "volumeName", "volumes"},
     "status": {"addresses", "allocatedResourceStatuses", "allocatedResources", "capacity", "containerStatuses", "hostIP", "ingress",
                "initContainerStatuses", "lastFailureTime", "loadBalancer", "parents", "podIP", "updateRevision"},
 }

@@ -381,6 +381,7 @@ Json cluster_status(const ClusterContext& context) {
   status["conditions"] = std::move(conditions);
   add_fault_tolerance_status(context, status);
   add_safeguard_status(context, status);
+  add_client_zones_status(context, status);
   set_disk_forecast_status(context, status);
   add_object_storage_status(context, status);
   add_restore_status(context, status);

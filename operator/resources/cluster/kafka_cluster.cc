@@ -97,6 +97,8 @@ base::Result<KafkaCluster> KafkaCluster::parse(const Json& object) {
   cluster.service_account_annotations = kube::text_map(kube::object_at(spec, "/serviceAccountAnnotations"));
   cluster.inherited = InheritedMetadata::of_cluster(object);
   cluster.balancing = read_balancing(spec);
+  TRY_ASSIGN(cluster.default_quotas, parse_quotas(kube::object_at(spec, "/defaultQuotas")));
+  cluster.client_zones = ClientZones::of_spec(spec);
   cluster.rack_topology_key = kube::text_at(spec, "/rack/topologyKey", kZoneLabel);
   cluster.requires_racks = spec.contains("rack");
   cluster.lost_brokers.is_replaced = kube::text_at(spec, "/lostBrokers/policy") == "Replace";

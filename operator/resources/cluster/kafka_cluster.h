@@ -12,11 +12,13 @@
 #include "base/error.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/cluster/balancing.h"
+#include "operator/resources/cluster/client_zones.h"
 #include "operator/resources/cluster/object_storage.h"
 #include "operator/resources/cluster/pool.h"
 #include "operator/resources/cluster/security.h"
 #include "operator/resources/schema/inherited_metadata.h"
 #include "operator/resources/schema/schema.h"
+#include "operator/resources/values/quotas.h"
 
 namespace penstock::resources {
 
@@ -51,6 +53,8 @@ struct KafkaCluster {
   LostBrokers lost_brokers;
   bool reverts_rollouts = true;  // This is spec.rollout.onFailure.
   Balancing balancing;
+  kafka::QuotaRates default_quotas;
+  std::optional<ClientZones> client_zones;
   Security security;
   std::optional<ObjectStorage> object_storage;
   std::optional<ObjectStorage> backup_storage;  // It is empty if backups use `object_storage`.

@@ -1,14 +1,12 @@
 #include "operator/resources/user/kafka_user.h"
 
 #include <algorithm>
-#include <cmath>
 
 #include <nlohmann/json.hpp>
 
 #include "operator/resources/cluster/allowed_namespaces.h"
 #include "operator/resources/schema/validation.h"
 #include "operator/resources/values/duration.h"
-#include "operator/resources/values/quantity.h"
 
 namespace penstock::resources {
 namespace {
@@ -78,12 +76,7 @@ Result<KafkaUser> KafkaUser::parse(const Json& object) {
   TRY_ASSIGN(user.overlap_ms,
              parse_duration_ms(text_at(spec, "/authentication/rotationOverlap", kDefaultOverlap)));
   user.acls = read_acls(spec, user.identity.principal());
-  const auto quotas = kube::text_map(kube::object_at(spec, "/quotas"));
-  for (const auto& [field, key] : kQuotaFields) {
-    if (!quotas.contains(field)) continue;
-    TRY_ASSIGN(const double rate, parse_quantity(quotas.at(field)));
-    user.quotas[key] = std::round(rate);
-  }
+  TRY_ASSIGN(user.quotas, parse_quotas(kube::object_at(spec, "/quotas")));
   user.secret_name = text_at(spec, "/secret/name", user.meta.name);
   user.secret_labels = kube::text_map(kube::object_at(spec, "/secret/labels"));
   user.secret_annotations = kube::text_map(kube::object_at(spec, "/secret/annotations"));

@@ -13,6 +13,7 @@
 #include "kafka/client/access.h"
 #include "operator/resources/topic/kafka_topic.h"
 #include "operator/resources/user/user_identity.h"
+#include "operator/resources/values/quotas.h"
 
 namespace penstock::resources {
 
@@ -42,13 +43,6 @@ struct KafkaUser {
   // ERRORS: kInvalidArgument naming the fields that are wrong.
   static base::Result<KafkaUser> parse(const Json& object);
 };
-
-// These are the fields of spec.quotas, with their names in Kafka.
-inline constexpr std::pair<const char*, const char*> kQuotaFields[] = {
-    {"producerByteRate", "producer_byte_rate"},
-    {"consumerByteRate", "consumer_byte_rate"},
-    {"requestPercentage", "request_percentage"},
-    {"controllerMutationRate", "controller_mutation_rate"}};
 
 inline constexpr const char* kUserFinalizer = "penstock.dev/user";
 // Each new value asks for a new password or certificate.

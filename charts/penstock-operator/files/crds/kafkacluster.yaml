@@ -1087,6 +1087,61 @@ spec:
                     maxLength: 317
                     pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                     description: Node label whose value becomes each broker's rack, such as topology.kubernetes.io/zone.
+              clientZones:
+                type: object
+                description: Derives a consumer's zone from its IP address, so that it reads from a replica in that zone without setting client.rack. A consumer's client.rack takes precedence, and a consumer with an unknown address reads from the leader. Use it only if the brokers see the consumers' own addresses, which NAT, load balancers and service meshes can hide. Changing it restarts no broker.
+                properties:
+                  ranges:
+                    type: array
+                    description: Address ranges and their zones. The longest matching prefix wins. A range overrides the pod CIDRs that it contains.
+                    maxItems: 256
+                    x-kubernetes-list-type: map
+                    x-kubernetes-list-map-keys: [cidr]
+                    items:
+                      type: object
+                      description: An address range and its zone.
+                      required: [cidr, zone]
+                      properties:
+                        cidr:
+                          type: string
+                          format: cidr
+                          maxLength: 43
+                          pattern: '^(((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.]){3}(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])/(3[0-2]|[12]?[0-9])|([0-9a-fA-F]{0,4}:){2,8}[0-9a-fA-F]{0,4}/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$'
+                          description: An IPv4 or IPv6 range in CIDR notation, such as 10.0.0.0/20.
+                        zone:
+                          type: string
+                          maxLength: 63
+                          pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                          description: Zone of the range, written like the brokers' racks, such as eu-west-1a. An empty string marks the range as unknown.
+                  fromPodCIDRs:
+                    type: boolean
+                    description: If true, the operator also adds each Node's spec.podCIDRs, with the Node's zone label or the label of spec.rack, and updates them as Nodes come and go. The network plugin must assign pod addresses from those CIDRs, and the operator needs permission to read Nodes.
+              defaultQuotas:
+                type: object
+                description: Quotas per broker for each user that has none of its own, including super users. Unauthenticated clients get them for each client ID. Removing a field removes that quota. Changing it restarts no broker.
+                properties:
+                  producerByteRate:
+                    x-kubernetes-int-or-string: true
+                    minimum: 1
+                    maxLength: 20
+                    pattern: ^[1-9][0-9]*([.][0-9]+)?(k|M|G|Ki|Mi|Gi)?$
+                    description: Maximum bytes per second that each user can produce (producer_byte_rate), such as 10Mi.
+                  consumerByteRate:
+                    x-kubernetes-int-or-string: true
+                    minimum: 1
+                    maxLength: 20
+                    pattern: ^[1-9][0-9]*([.][0-9]+)?(k|M|G|Ki|Mi|Gi)?$
+                    description: Maximum bytes per second that each user can fetch (consumer_byte_rate), such as 20Mi.
+                  requestPercentage:
+                    type: integer
+                    format: int32
+                    minimum: 1
+                    description: Maximum share of request handling time (request_percentage), where 100 is one full thread.
+                  controllerMutationRate:
+                    type: integer
+                    format: int32
+                    minimum: 1
+                    description: Maximum number of partitions per second that each user can create or delete (controller_mutation_rate).
               rollout:
                 type: object
                 description: How changes that restart pods are rolled out. The first restarted pod is a canary, which must serve, lead and be fetched from before the next one restarts.
@@ -1828,6 +1883,21 @@ spec:
                       type: string
                       maxLength: 249
                       description: Name of a topic.
+              clientZones:
+                type: object
+                description: The address ranges that the brokers have for spec.clientZones.
+                properties:
+                  state:
+                    type: string
+                    description: Applied, or the problem, which is NodesUnreadable, NoPodCIDRs, TooManyClientRanges or ClientZonesUnsupported. The Degraded condition explains the problem.
+                  ranges:
+                    type: integer
+                    format: int32
+                    description: Number of ranges that the brokers have, after adjacent ones were merged.
+                  nodesWithoutRange:
+                    type: integer
+                    format: int32
+                    description: Number of Nodes that lack spec.podCIDRs or the zone label, if fromPodCIDRs is true.
               faultTolerance:
                 type: object
                 description: What the loss of one zone or node would stop, given where the replicas and voters are. A broker's zone is its rack. It is absent if the operator could not read the placement.

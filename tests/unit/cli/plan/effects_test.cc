@@ -48,6 +48,17 @@ TEST(PlanEffects, ChangesThatDeleteDataAreNotHarmless) {
   expect_status(3, "KafkaMirror", nullptr, "promote: [{topics: ['*'], mode: Failover}]");
 }
 
+TEST(PlanEffects, ExplainDefaultQuotasAndClientZones) {
+  const Resource change{
+      resource("KafkaCluster", "replicas: 3"),
+      resource("KafkaCluster", "defaultQuotas: {producerByteRate: 1Mi}, clientZones: {fromPodCIDRs: true}")};
+  const std::vector<Item> items = make_plan({change}, {{"kafka/a", LiveCluster()}});
+  const std::string text = plan_text(items);
+  EXPECT_EQ(exit_status(items), 2) << text;
+  EXPECT_TRUE(text.contains("spec.defaultQuotas: the change applies at once")) << text;
+  EXPECT_TRUE(text.contains("spec.clientZones: consumers without client.rack")) << text;
+}
+
 TEST(PlanEffects, CountTheWorkersThatRestart) {
   Json before = resource("KafkaConnect", "image: a");
   before["status"]["replicas"] = 2;

@@ -52,6 +52,8 @@ const std::map<std::string_view, Sample> kSamples = {
     {"restoreFrom/prefix", {R"({"restoreFrom":{"prefix":"b/"}})", kRestoring}},
     {"lostBrokers/policy", {R"({"lostBrokers":{"policy":"Replace"}})"}},
     {"lostBrokers/after", {R"({"lostBrokers":{"after":"2h"}})"}},
+    {"defaultQuotas/*", {R"({"defaultQuotas":{"producerByteRate":"1Mi"}})"}},
+    {"clientZones/*", {R"({"clientZones":{"ranges":[{"cidr":"10.0.0.0/8","zone":"a"}]}})"}},
     {"voters", {R"({"voters":5})", R"({"replicas":5,"voters":3})"}},
     {"version", {R"({"version":"0.9.0"})"}},
     {"image", {R"({"image":"other:2"})"}},

@@ -33,8 +33,8 @@ TEST_F(UnfinishedChanges, ADynamicConfigThatTheBrokersReject) {
 TEST_F(UnfinishedChanges, ADynamicConfigThatWasSkippedAfterOneTimeout) {
   int calls = 0;
   world_.admin.before_describe_defaults = [&calls]() -> base::Result<> {
-    // The first call is for the default min ISR.
-    if (++calls == 2) return base::fail(base::Errc::kTimedOut, "timed out");
+    // The first two calls are for the client zones and the default min ISR.
+    if (++calls == 3) return base::fail(base::Errc::kTimedOut, "timed out");
     return {};
   };
   edit(kRetention);

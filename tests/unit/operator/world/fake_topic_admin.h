@@ -120,6 +120,7 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   aio::Task<base::Result<ConfigKinds>> describe_kinds(std::int32_t) override {
     CO_TRY(check_answers());
     co_return ConfigKinds{{"log.retention.hours", {base::ConfigType::kInt, true}},
+                          {"penstock.client.zones", {base::ConfigType::kString, !supports_client_zones}},
                           {"log.retention.ms", {base::ConfigType::kLong, false}},
                           {"log.segment.bytes", {base::ConfigType::kInt, false}},
                           {"max.connections.per.ip", {base::ConfigType::kInt, false}},
@@ -379,6 +380,7 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   mirror::MirrorStates mirrors;
   std::function<base::Result<>()> before_describe_defaults;
   bool rejects_defaults = false;
+  bool supports_client_zones = true;
   std::string refuse_config;
   std::string refuse_value;
   std::string forgotten;

@@ -185,6 +185,12 @@ Json translate_topic_defaults(const Fields& configs, const Field& parent, std::i
   return defaults;
 }
 
+bool is_builtin_selector(std::string_view class_name) {
+  constexpr std::string_view kPackage = "org.apache.kafka.common.replica.";
+  if (class_name.starts_with(kPackage)) class_name.remove_prefix(kPackage.size());
+  return class_name == "RackAwareReplicaSelector" || class_name == "LeaderSelector";
+}
+
 // The operator sets these configs from the number of brokers. An explicit value would stay after a scale-up.
 bool is_operator_default(const std::string& key, const Json& value, std::int64_t brokers) {
   if (key == "offsets.topic.replication.factor" || key == "transaction.state.log.replication.factor")
@@ -232,10 +238,12 @@ void translate_broker_configs(Target& target, const Fields& configs, const Field
       field.report(Severity::kWarning,
                    "The value is a variable of a config provider or a template, so it is not carried over.",
                    "Write the value into spec.config.");
-    } else if (key == "replica.selector.class" && !text.ends_with("RackAwareReplicaSelector")) {
+    } else if (key == "replica.selector.class" && !is_builtin_selector(text)) {
       field.report(Severity::kWarning,
-                   "The broker loads no Java plugins, so consumers fetch from the leader.",
-                   "Use org.apache.kafka.common.replica.RackAwareReplicaSelector.");
+                   "The broker loads no Java plugins, so consumers with client.rack fetch from a replica in "
+                   "their rack.",
+                   "To keep all consumers on the leader, set replica.selector.class: LeaderSelector in "
+                   "spec.config.");
     } else if (!is_operator_default(key, value, brokers)) {
       spec["config"][key] = checked_value(kafka::find_kafka_broker_config(key), field, std::move(value));
     }

@@ -91,6 +91,14 @@ void add_certificates(const Field& kafka_spec, Json& spec) {
   }
 }
 
+// The other type is a plugin, which report_unconsumed() reports.
+void add_default_quotas(const Field& quotas, Json& spec) {
+  if (!quotas || kube::text_at(quotas.peek(), "/type") != "kafka") return;
+  quotas["type"].take();
+  if (Json defaults = translate_quotas(quotas); !defaults.is_null())
+    spec["defaultQuotas"] = std::move(defaults);
+}
+
 void add_rack(const Field& rack, Json& spec) {
   if (rack["type"].peek() == "environment-variable") {
     rack.drop(Severity::kWarning, "A broker's rack can come only from a label of its Kubernetes node.",
@@ -194,6 +202,7 @@ Json translate_cluster(Migration& migration) {
   add_authorization(kafka, spec);
   add_certificates(kafka_spec, spec);
   add_rack(kafka["rack"], spec);
+  add_default_quotas(kafka["quotas"], spec);
   translate_balancing(kafka_spec["cruiseControl"], spec);
   add_allowed_namespaces(migration, spec);
   return cluster;

@@ -77,6 +77,8 @@ void translate_balancing(const Field& cruise_control, Json& spec);
 // topic.cc and user.cc return null for a resource that they omit.
 Json translate_topic(const Migration& migration, Source& topic);
 Json translate_user(const Migration& migration, Source& user);
+// Returns null if no quota is set.
+Json translate_quotas(const Field& quotas);
 
 // mirror.cc returns a KafkaMirror of the Strimzi cluster, or null after an error.
 Json translate_mirror(const Migration& migration);

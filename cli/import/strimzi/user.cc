@@ -171,22 +171,24 @@ void add_acls(const Field& authorization, Json& spec) {
   }
 }
 
-void add_quotas(const Field& quotas, Json& spec) {
+}  // namespace
+
+Json translate_quotas(const Field& quotas) {
+  Json result;
   for (const char* key : {"producerByteRate", "consumerByteRate", "requestPercentage"}) {
-    if (const auto value = quotas[key].integer()) spec["quotas"][key] = *value;
+    if (const auto value = quotas[key].integer()) result[key] = *value;
   }
   const Field mutations = quotas["controllerMutationRate"];
   if (const auto rate = mutations.number()) {
     const double whole = std::clamp(std::floor(*rate), 1.0, 2147483647.0);
-    spec["quotas"]["controllerMutationRate"] = static_cast<std::int64_t>(whole);
+    result["controllerMutationRate"] = static_cast<std::int64_t>(whole);
     if (whole != *rate) {
       mutations.report(Severity::kWarning, "The rate is rounded, because it must be a positive integer.",
-                       "Check spec.quotas.controllerMutationRate.");
+                       "Check controllerMutationRate in the result.");
     }
   }
+  return result;
 }
-
-}  // namespace
 
 Json translate_user(const Migration& migration, Source& user) {
   Json result = new_member(migration, user);
@@ -203,7 +205,8 @@ Json translate_user(const Migration& migration, Source& user) {
         "whose ACLs are not enforced does not become Ready.",
         "To enforce them, set spec.kafka.authorization in the input, and import it again.");
   }
-  add_quotas(user.spec()["quotas"], spec);
+  if (Json quotas = translate_quotas(user.spec()["quotas"]); !quotas.is_null())
+    spec["quotas"] = std::move(quotas);
   if (migration.kafka != nullptr &&
       kube::value_at(migration.kafka->object(), "/spec/entityOperator/userOperator").is_null()) {
     user.root().report(Severity::kSecurity,

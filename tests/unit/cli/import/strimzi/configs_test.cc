@@ -68,6 +68,25 @@ TEST(ImportConfigs, CarriesEverySupportedConfigThatNeitherOperatorOwns) {
   for (const std::string& name : names) EXPECT_TRUE(carried.contains(name)) << name;
 }
 
+TEST(ImportConfigs, CarriesOnlyBuiltInReplicaSelectors) {
+  for (const std::string name :
+       {"LeaderSelector", "org.apache.kafka.common.replica.RackAwareReplicaSelector"})
+    EXPECT_EQ(with_configs("replica.selector.class: " + name).spec("/config/replica.selector.class"), name);
+  const Imported plugin = with_configs("replica.selector.class: com.example.RackAwareReplicaSelector");
+  EXPECT_EQ(plugin.spec("/config"), nullptr);
+  EXPECT_TRUE(plugin.has(Severity::kWarning, "spec.kafka.config.replica.selector.class"));
+}
+
+TEST(ImportConfigs, CarriesKafkasDefaultQuotasButNotThoseOfThePlugin) {
+  const Imported builtin(
+      cluster(kPlain + ", quotas: {type: kafka, producerByteRate: 1024, requestPercentage: 55}"));
+  EXPECT_EQ(builtin.spec("/defaultQuotas"), yaml("{producerByteRate: 1024, requestPercentage: 55}"));
+  EXPECT_FALSE(builtin.report().contains("quotas")) << builtin.report();
+  const Imported plugin(cluster(kPlain + ", quotas: {type: strimzi, producerByteRate: 1024}"));
+  EXPECT_EQ(plugin.spec("/defaultQuotas"), nullptr);
+  EXPECT_TRUE(plugin.has(Severity::kWarning, "spec.kafka.quotas"));
+}
+
 TEST(ImportConfigs, ReportsEachConfigThatItDrops) {
   const Imported one = with_configs(
       "log.retention.hours: 24, ssl.enabled.protocols: TLSv1.3, log.retention.days: 1, "

@@ -147,6 +147,18 @@ ItemOutcome zones_item(const KafkaCluster&, const Inputs& inputs) {
   return missing_unless(!zones.stops_anything(), zones.describe("zone"));
 }
 
+// Whether the consumers set client.rack is not among the inputs.
+ItemOutcome zone_reads_item(const KafkaCluster& cluster, const Inputs& inputs) {
+  const auto selector = cluster.config.find("replica.selector.class");
+  if (selector != cluster.config.end() && selector->second.ends_with("LeaderSelector"))
+    return {State::kMissing, "replica.selector.class makes all consumers read from the leader"};
+  if (!cluster.client_zones) return {};
+  const auto status = resources::ClientZonesStatus::of_cluster(inputs.cluster);
+  if (!status) return {State::kUnknown, "the status lacks clientZones"};
+  return missing_unless(status->state == resources::ClientZonesStatus::kApplied,
+                        "the state of spec.clientZones is " + status->state);
+}
+
 ItemOutcome volume_expansion_item(const KafkaCluster& cluster, const Inputs& inputs) {
   if (!inputs.pvcs) return unreadable_input("PVCs", inputs.pvcs.error());
   if (!inputs.storage_classes) return unreadable_input("StorageClasses", inputs.storage_classes.error());
@@ -269,6 +281,9 @@ constexpr ChecklistItem kChecklistItems[] = {
     {"separate-nodes", separate_nodes_item, "Require a separate node for each broker in spec.podTemplate."},
     {"zones", zones_item,
      "Spread the brokers and each partition across three zones, so that the loss of one stops nothing."},
+    {"zone-reads", zone_reads_item,
+     "Let consumers read in their own zone: keep the default replica.selector.class, and set client.rack or "
+     "a working spec.clientZones."},
     {"volume-expansion", volume_expansion_item,
      "Choose a StorageClass that allows expansion, and set spec.storage.maxSize."},
     {"resources", resources_item, "Request CPU and memory in spec.resources."},

@@ -55,8 +55,8 @@ void print_checklist_text(const std::string& cluster, const std::vector<CheckedI
     if (item.state == State::kMissing) print_out("{:<9}> {}\n", "", item.action);
   }
   print_out(
-      "\nNot checked: the settings of individual topics, whether producers use acks=all, and whether you "
-      "have rehearsed a restore.\n");
+      "\nNot checked: the settings of individual topics, whether producers use acks=all, whether consumers "
+      "set client.rack, and whether you have rehearsed a restore.\n");
 }
 
 }  // namespace

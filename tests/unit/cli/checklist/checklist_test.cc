@@ -70,6 +70,7 @@ TEST_F(ProductionChecklist, FindsWhatIsRemovedFromTheSpec) {
       {"replication", R"({"topicDefaults":{"minInSyncReplicas":3}})"},
       {"separate-nodes", R"({"podTemplate":null})"},
       {"", R"({"rack":null})"},
+      {"zone-reads", R"({"config":{"replica.selector.class":"LeaderSelector"}})"},
       {"resources", R"({"resources":null})"},
       {"version", R"({"image":null})"},
       {"version", R"({"image":null,"version":"latest"})"},
@@ -99,6 +100,15 @@ TEST_F(ProductionChecklist, FindsAnAntiAffinityForAnotherNamespace) {
   EXPECT_EQ(items_in(State::kMissing), "separate-nodes");
   term["namespaces"].push_back("kafka");
   EXPECT_EQ(items_in(State::kMissing), "");
+}
+
+TEST_F(ProductionChecklist, NeedsClientZonesThatAreApplied) {
+  inputs.cluster["spec"]["clientZones"]["fromPodCIDRs"] = true;
+  EXPECT_EQ(items_in(State::kUnknown), "zone-reads");
+  inputs.cluster["status"]["clientZones"]["state"] = "NoPodCIDRs";
+  EXPECT_EQ(items_in(State::kMissing), "zone-reads");
+  inputs.cluster["status"]["clientZones"]["state"] = "Applied";
+  EXPECT_EQ(status(), 0);
 }
 
 TEST_F(ProductionChecklist, NeedsVolumesThatGrow) {

@@ -23,6 +23,10 @@ spec:
         image: localhost/orders:dev
         env:
         - {name: KAFKA_SECRET_DIR, value: /etc/kafka}
+        # Kubernetes 1.35 and later copy this label from the node. Without the label, the variable is empty.
+        - name: KAFKA_CLIENT_RACK
+          valueFrom:
+            fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
         resources:
           requests: {cpu: 50m, memory: 256Mi}
           limits: {cpu: "1", memory: 512Mi}

@@ -72,13 +72,13 @@ class ProgramsTest(LocalClusterTest):
         command = [BIN / "penstock", "topics", "--list", "--command-config", secret / "client.properties"]
         wait_until(lambda: expected in run(command, check=False).stdout, READY_SECONDS, expected)
 
-    def check_programs(self, secret):
+    def check_programs(self, secret, **variables):
         self.wait_for_topics(secret, "shop.orders")
         started = {}
         for name, command in self.commands.items():
             log = self.home / f"{name}-{secret.name}.log"
             process = self.enterContext(subprocess.Popen(command, stdout=self.enterContext(log.open("w")), stderr=subprocess.STDOUT,
-                                                         env={**os.environ, VARIABLE["name"]: str(secret)}))
+                                                         env={**os.environ, **variables, VARIABLE["name"]: str(secret)}))
             self.addCleanup(process.kill)
             started[log] = process
         for log, process in started.items():
@@ -104,7 +104,7 @@ class ProgramsTest(LocalClusterTest):
         self.wait_for_topics(original, "shop.orders")
         self.api(USER, "PATCH", {"spec": {"authentication": {"rotationOverlap": "0s"}}})
         self.wait_for_topics(original, "Authentication failed")
-        self.check_programs(rotated)
+        self.check_programs(rotated, KAFKA_CLIENT_RACK="zone-a")
 
 
 if __name__ == "__main__":

@@ -40,6 +40,7 @@ func main() {
 		kgo.SASL(mechanism),
 		kgo.ConsumerGroup("shop.go"),
 		kgo.ConsumeTopics("shop.orders"),
+		kgo.Rack(os.Getenv("KAFKA_CLIENT_RACK")),
 		kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelWarn, nil)),
 	)
 	if err != nil {

@@ -30,7 +30,8 @@ producer.produce("shop.orders", order, on_delivery=on_delivery)
 producer.flush()
 
 consumer = Consumer({**config, "group.id": "shop.python", "auto.offset.reset": "earliest",
-                     "enable.auto.offset.store": False})
+                     "enable.auto.offset.store": False,
+                     "client.rack": os.environ.get("KAFKA_CLIENT_RACK", "")})
 consumer.subscribe(["shop.orders"])
 signal.signal(signal.SIGTERM, lambda *_: sys.exit())
 try:

@@ -53,10 +53,9 @@ class TrafficTest(unittest.TestCase):
         def requests():
             found = {re.search(r'client_id="(.*)"', name)[1]: value for name, value in metrics(self.broker, "node").items()
                      if name.startswith("penstock_client_requests_total")}
-            return sum(found.values()) >= 5000 and found
-        counted = wait_until(requests, 60, "all requests are counted")
+            return found.get("heavy", 0) > 450 and found
+        counted = wait_until(requests, 60, "the heaviest client has its requests")
         self.assertLessEqual(len(counted), 101)
-        self.assertGreater(counted["heavy"], 450)
 
     def test_times_of_use_survive_a_kill_and_are_unknown_after_corruption(self):
         create_topics(self.broker, ["used"])

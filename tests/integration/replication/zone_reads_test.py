@@ -127,13 +127,17 @@ class ZoneReadsTest(unittest.TestCase):
         name = f'penstock_traffic_bytes_total{{peer="client",direction="out",zone="{zone}"}}'
         return sum(metrics(node, "node")[name] for node in self.nodes.values())
 
+    def wait_for_metric(self, expected, margin):
+        wait_until(lambda: all(abs(self.sent_bytes(zone) - count) < margin for zone, count in expected.items()), 60,
+                   lambda: f"the metric has the kernel's counts {expected}, but {[self.sent_bytes(zone) for zone in expected]}")
+
     def test_few_bytes_cross_a_zone_and_the_metric_agrees(self):
         self.create("counted")
         self.write("counted", 4000, 1000)
         wait_until(lambda: self.redirects("counted") == 3, 60, "the follower has caught up")
+        expected = {zone: self.sent_bytes(zone) for zone in ("same", "other")}
         for client, stays in (("java", False), ("librdkafka", False), ("franz-go", False), ("kcat-with-rack", False), ("kcat", True)):
             with self.subTest(client):
-                before = {zone: self.sent_bytes(zone) for zone in ("same", "other")}
                 reader = Reader(self, client, "counted")
                 reader.wait_for(4000)
                 received = reader.received_bytes()
@@ -141,9 +145,8 @@ class ZoneReadsTest(unittest.TestCase):
                 counted = {"same": received[self.nodes[3].port], "other": received.total() - received[self.nodes[3].port]}
                 print(f"{client}: {counted['other'] / received.total():.2%} of {received.total()} bytes crossed a zone", flush=True)
                 self.assertLess(counted["same" if stays else "other"], 0.02 * received.total())
-                zone = "other" if stays else "same"
-                wait_until(lambda zone=zone, before=before, counted=counted: abs((self.sent_bytes(zone) - before[zone]) / counted[zone] - 1) < 0.05,
-                           60, "the metric agrees with the kernel")
+                expected = {zone: expected[zone] + counted[zone] for zone in expected}
+                self.wait_for_metric(expected, 0.05 * received.total())
 
     def test_which_consumers_are_redirected(self):
         self.create("selected")

@@ -3,7 +3,8 @@
 //   bench-planner [FILTER]
 //
 // It prints one row for each shape whose name contains FILTER. Each shape runs in its own process, so the
-// peak memory is that of one snapshot and its plan.
+// peak memory is that of one snapshot and its plan. The peak traffic is the busiest broker's after the plan,
+// relative to the mean or to the largest partition's.
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -15,7 +16,7 @@
 #include <string>
 #include <utility>
 
-#include "tests/unit/operator/rebalance/planner/simulated_cluster.h"
+#include "tests/unit/operator/rebalance/planner/simulated_traffic.h"
 
 namespace penstock::planner::simulated {
 namespace {
@@ -26,6 +27,7 @@ enum class Disks : std::uint8_t {
   kEqual,   // Partitions and volumes are equal, the volumes are half full, and only counts are balanced.
   kSkewed,  // Partitions and volumes are unequal, and all goals are enabled.
   kFull,    // Like kSkewed, but an even share fills 71% to 91% of a volume, and added volumes are small.
+  kBusy,    // Like kSkewed, but the topics have Zipf-distributed traffic, which is balanced too.
 };
 
 struct Shape {
@@ -36,7 +38,7 @@ struct Shape {
   Disks disks = Disks::kEqual;
 
   std::string name() const {
-    constexpr std::array kNames = {"equal", "skewed", "full"};
+    constexpr std::array kNames = {"equal", "skewed", "full", "busy"};
     return "topics=" + std::to_string(topics) + " brokers=" + std::to_string(brokers_before) + "->" +
            std::to_string(brokers_after) + " racks=" + std::to_string(racks) + " " +
            kNames[std::to_underlying(disks)];
@@ -45,7 +47,7 @@ struct Shape {
   // Returns a volume's size as a percentage of an even share of the data on the smaller cluster.
   int capacity_percent(int broker) const {
     if (disks == Disks::kEqual) return 200;
-    if (disks == Disks::kSkewed) return 200 + broker % 2 * 100;
+    if (disks != Disks::kFull) return 200 + broker % 2 * 100;
     return broker < brokers_before ? 110 + broker % 4 * 10 : 30;
   }
 };
@@ -62,6 +64,7 @@ Snapshot snapshot_of(const Shape& shape) {
       bytes += 3 * *one.size_bytes;
     }
   }
+  if (shape.disks == Disks::kBusy) add_zipf_traffic(cluster, random, 1, 1000 * kMiB);
   grow_to(cluster, shape.brokers_after, shape.racks);
   shrink_to(cluster, shape.brokers_after);
   const std::int64_t share = bytes / std::min(shape.brokers_before, shape.brokers_after);
@@ -78,16 +81,17 @@ void measure(const Shape& shape) {
   const double seconds = static_cast<double>(std::clock() - started) / CLOCKS_PER_SEC;
   rusage usage = {};
   getrusage(RUSAGE_SELF, &usage);
-  const Imbalance found = imbalance_of([&] {
-    Snapshot result = cluster;
-    for (std::size_t t = 0; t < result.topics.size(); ++t) {
-      for (Partition& one : result.topics[t].partitions) one.replicas = planned.assignment[t][one.index];
-    }
-    return result;
-  }());
-  std::printf("%-46s %6.2f %8ld %8" PRId64 " %9d %9d\n", shape.name().c_str(), seconds,
+  Snapshot result = cluster;
+  for (std::size_t t = 0; t < result.topics.size(); ++t) {
+    for (Partition& one : result.topics[t].partitions) one.replicas = planned.assignment[t][one.index];
+  }
+  const Imbalance found = imbalance_of(result);
+  result.brokers.resize(shape.brokers_after);
+  std::printf("%-46s %6.2f %8ld %8" PRId64 " %9d %9d", shape.name().c_str(), seconds,
               usage.ru_maxrss * 1024 / 1'000'000, planned.totals.copies, found.topic_replicas,
               found.total_replicas);
+  if (shape.disks == Disks::kBusy) std::printf(" %12.2f", measure_traffic(result).peak());
+  std::printf("\n");
 }
 
 bool measure_in_child(const Shape& shape) {
@@ -106,12 +110,14 @@ bool measure_in_child(const Shape& shape) {
 }
 
 bool measure_all(const std::string& filter) {
-  std::printf("%-46s %6s %8s %8s %9s %9s\n", "shape", "CPU s", "peak MB", "copies", "topic gap", "total gap");
-  constexpr std::array<Shape, 4> kScalings = {
-      {{0, 3, 6, 3}, {0, 50, 100, 0}, {0, 100, 50, 3}, {0, 240, 300, 3}}};
+  std::printf("%-46s %6s %8s %8s %9s %9s %12s\n", "shape", "CPU s", "peak MB", "copies", "topic gap",
+              "total gap", "peak traffic");
+  constexpr std::array<Shape, 6> kScalings = {
+      {{0, 6, 6, 3}, {0, 100, 100, 0}, {0, 3, 6, 3}, {0, 50, 100, 0}, {0, 100, 50, 3}, {0, 240, 300, 3}}};
   for (const int topics : {1, 1000, kPartitions}) {
     for (Shape shape : kScalings) {
-      for (const Disks disks : {Disks::kEqual, Disks::kSkewed, Disks::kFull}) {
+      for (const Disks disks : {Disks::kEqual, Disks::kSkewed, Disks::kFull, Disks::kBusy}) {
+        if (shape.brokers_before == shape.brokers_after && disks != Disks::kBusy) continue;
         shape.topics = topics;
         shape.disks = disks;
         if (shape.name().contains(filter) && !measure_in_child(shape)) return false;

@@ -10,7 +10,7 @@ namespace {
 
 class ReplicaUnits final : public Units {
  public:
-  explicit ReplicaUnits(Placement& placement) : placement_(placement) {}
+  ReplicaUnits(Placement& placement, TrafficGuard* guard) : placement_(placement), guard_(guard) {}
 
   std::span<const int> brokers_of(int partition) const override { return at(partition).replicas; }
   std::span<const int> homes_of(int partition) const override { return at(partition).homes; }
@@ -35,6 +35,7 @@ class ReplicaUnits final : public Units {
       for (const int home : vacated_) out.insert(home);
     }
     lacked_space_ |= placement_.erase_full(partition, out);
+    if (guard_ != nullptr) guard_->restrict_replica(index, from, out);
   }
 
   // Idle partitions move first, then small ones, then replicas that are out of sync, then followers.
@@ -47,31 +48,46 @@ class ReplicaUnits final : public Units {
            mix(from, partition.hash) >> 18;
   }
 
-  void move(int index, int from, int to) override { placement_.move(placement_.partitions[index], from, to); }
+  void move(int index, int from, int to) override {
+    placement_.move(placement_.partitions[index], from, to);
+    if (guard_ != nullptr) guard_->move_replica(index, from, to);
+  }
 
-  bool lacked_space() const override { return lacked_space_; }
+  bool lacked_space() const { return lacked_space_; }
+  bool is_constrained() const override {
+    return lacked_space_ || (guard_ != nullptr && guard_->has_refused());
+  }
 
  private:
   const PlacedPartition& at(int index) const { return placement_.partitions[index]; }
 
   Placement& placement_;
+  TrafficGuard* guard_;
   std::vector<int> vacated_;
   bool lacked_space_ = false;
 };
 
 class LeaderUnits final : public Units {
  public:
-  LeaderUnits(const Placement& placement, bool lacked_space)
-      : placement_(placement), lacked_space_(lacked_space) {
+  LeaderUnits(const Placement& placement, bool lacked_space, TrafficGuard* guard)
+      : placement_(placement), guard_(guard), lacked_space_(lacked_space) {
+    if (guard != nullptr) {
+      leaders_ = guard->first_leaders();
+      return;
+    }
     for (const PlacedPartition& partition : placement.partitions) {
-      leaders_.push_back(partition.is_valid ? first_choice(partition) : kNoBroker);
+      leaders_.push_back(partition.is_valid ? placement.default_leader(partition) : kNoBroker);
     }
   }
 
   std::span<const int> brokers_of(int index) const override {
     return {&leaders_[index], at(index).is_valid ? 1U : 0U};
   }
-  std::span<const int> homes_of(int index) const override { return {&at(index).preferred_leader, 1}; }
+  std::span<const int> homes_of(int index) const override {
+    // A leader that was chosen for its traffic is not the cheapest choice, so it counts as the original one.
+    const bool is_chosen = guard_ != nullptr && holds(at(index).replicas, at(index).preferred_leader);
+    return {is_chosen ? &guard_->first_leaders()[index] : &at(index).preferred_leader, 1};
+  }
 
   bool is_movable(int index) const override {
     const PlacedPartition& partition = at(index);
@@ -85,6 +101,7 @@ class LeaderUnits final : public Units {
     for (const int broker : at(index).replicas) out.insert(broker);
     out.erase(from);
     out.intersect(placement_.active);
+    if (guard_ != nullptr) guard_->restrict_leader(index, out);
   }
 
   // Reordering a partition that moves anyway needs no additional reassignment.
@@ -94,9 +111,14 @@ class LeaderUnits final : public Units {
            partition.hash;
   }
 
-  void move(int index, int from, int to) override { leaders_[index] = to; }
+  void move(int index, int from, int to) override {
+    leaders_[index] = to;
+    if (guard_ != nullptr) guard_->move_leader(index, to);
+  }
 
-  bool lacked_space() const override { return lacked_space_; }
+  bool is_constrained() const override {
+    return lacked_space_ || (guard_ != nullptr && guard_->has_refused());
+  }
 
   std::vector<int> take_leaders() { return std::move(leaders_); }
 
@@ -104,18 +126,8 @@ class LeaderUnits final : public Units {
   const PlacedPartition& at(int index) const { return placement_.partitions[index]; }
   static bool is_changed(const PlacedPartition& partition) { return partition.goal != Goal::kLeaderBalance; }
 
-  int first_choice(const PlacedPartition& partition) const {
-    if (holds(partition.replicas, partition.preferred_leader)) return partition.preferred_leader;
-    if (holds(partition.replicas, partition.leader) && placement_.active.contains(partition.leader)) {
-      return partition.leader;
-    }
-    for (const int broker : partition.replicas) {
-      if (placement_.active.contains(broker)) return broker;
-    }
-    return partition.replicas.front();
-  }
-
   const Placement& placement_;
+  TrafficGuard* guard_;
   bool lacked_space_;
   std::vector<int> leaders_;
 };
@@ -154,7 +166,8 @@ std::vector<Band> level_loads(ExchangeGraph& graph, const BrokerSet& brokers, st
     if (graph.is_cut_short()) continue;
     BrokerSet overloaded = members;
     for (const int broker : members) (graph.is_reachable(broker) ? members : overloaded).erase(broker);
-    // If a disk limit has refused the last chain, there is no cut, and the brokers stay as they are.
+    // If a disk or traffic limit has refused the last chain, there is no cut, and the brokers stay as they
+    // are.
     if (members.empty() || overloaded.empty()) continue;
     pending.push_back(std::move(members));
     pending.push_back(std::move(overloaded));
@@ -212,16 +225,17 @@ void level_units(const Placement& placement, Units& units, SearchBudget& budget)
 
 }  // namespace
 
-bool balance_replicas(Placement& placement, SearchBudget& budget) {
+bool balance_replicas(Placement& placement, SearchBudget& budget, TrafficGuard* guard) {
   // A search that completes makes up for one that an earlier round cut short.
   budget.is_cut_short = false;
-  ReplicaUnits units(placement);
+  ReplicaUnits units(placement, guard);
   level_units(placement, units, budget);
   return units.lacked_space();
 }
 
-std::vector<int> balance_leaders(const Placement& placement, bool lacked_space, SearchBudget& budget) {
-  LeaderUnits units(placement, lacked_space);
+std::vector<int> balance_leaders(const Placement& placement, bool lacked_space, SearchBudget& budget,
+                                 TrafficGuard* guard) {
+  LeaderUnits units(placement, lacked_space, guard);
   level_units(placement, units, budget);
   return units.take_leaders();
 }

@@ -2,11 +2,11 @@
 // planner.
 //
 // The result is optimal in this order: the balance of each topic, the balance of the totals, and the number
-// of copies or leader changes. Only disk limits can make it fall short of that.
+// of copies or leader changes. Only disk limits and the traffic guard can make it fall short of that.
 //
 // Full volumes leave almost every broker with its own count, and proving that each is the best possible takes
-// a search of the whole cluster. So once disk space has ruled out a move, the search has a budget. Every
-// chain that it applies until then is safe and makes the counts more even.
+// a search of the whole cluster. So once disk space or traffic has ruled out a move, the search has a budget.
+// Every chain that it applies until then is safe and makes the counts more even.
 //
 // Threads: one thread for each placement.
 #pragma once
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "operator/rebalance/planner/placement.h"
+#include "operator/rebalance/planner/traffic_guard.h"
 
 namespace penstock::planner {
 
@@ -24,11 +25,13 @@ struct SearchBudget {
 };
 
 // Without Options::balance_counts, this only chooses better brokers for the changes of other goals.
-// It returns whether a lack of disk space ruled out any move.
-bool balance_replicas(Placement& placement, SearchBudget& budget);
+// It returns whether a lack of disk space ruled out any move. `guard` is null if traffic is ignored.
+bool balance_replicas(Placement& placement, SearchBudget& budget, TrafficGuard* guard);
 
 // Returns the preferred leader of each partition. Without Options::balance_counts, only partitions whose
-// replicas have changed get another one. The budget applies only if the replicas `lacked_space`.
-std::vector<int> balance_leaders(const Placement& placement, bool lacked_space, SearchBudget& budget);
+// replicas have changed get another one. The budget applies only if the replicas `lacked_space`, or once
+// `guard` has refused a change.
+std::vector<int> balance_leaders(const Placement& placement, bool lacked_space, SearchBudget& budget,
+                                 TrafficGuard* guard);
 
 }  // namespace penstock::planner

@@ -102,8 +102,12 @@ class DiskRelief {
 
 class ByteBalance {
  public:
-  explicit ByteBalance(Placement& placement)
-      : placement_(placement), options_(placement.options), candidates_(placement.brokers.size()) {
+  ByteBalance(Placement& placement, TrafficGuard* guard, std::int64_t& steps_left)
+      : placement_(placement),
+        guard_(guard),
+        steps_left_(steps_left),
+        options_(placement.options),
+        candidates_(placement.brokers.size()) {
     double used = 0;
     double capacity = 0;
     for (const int index : placement.active) {
@@ -191,6 +195,7 @@ class ByteBalance {
   bool can_move(int index, int from, int to) {
     const PlacedPartition& partition = placement_.partitions[index];
     if (is_moved_[index] || !placement_.has_spare_space(partition, to)) return false;
+    if (guard_ != nullptr && !guard_->allows_replica(index, from, to)) return false;
     placement_.rack_destinations(partition, from, candidates_);
     return candidates_.contains(to);
   }
@@ -234,6 +239,10 @@ class ByteBalance {
     const std::int64_t gain_bytes_min = std::max<std::int64_t>(options_.gain_bytes_min, 1);
     if (!partners_[from].contains(to) || wanted_bytes <= 0 || shift_bytes_max(from, to) < gain_bytes_min)
       return;
+    if (guard_ != nullptr) {
+      if (steps_left_ < 0) return;
+      steps_left_ -= std::ssize(by_size_[from]) + std::ssize(by_size_[to]);
+    }
     open_pair(from, to);
     for (auto large = by_size_[from].rbegin(); large != by_size_[from].rend(); ++large) {
       const std::int64_t gain_bytes_max = shift_bytes_max(from, to);
@@ -265,6 +274,7 @@ class ByteBalance {
   void move(int index, int from, int to, int direction) {
     PlacedPartition& partition = placement_.partitions[index];
     placement_.move(partition, from, to);
+    if (guard_ != nullptr) guard_->move_replica(index, from, to);
     partition.goal = std::min(partition.goal, Goal::kByteBalance);
     is_moved_[index] = true;
     surplus_[partition.topic] -= 2 * direction;
@@ -273,6 +283,8 @@ class ByteBalance {
   }
 
   Placement& placement_;
+  TrafficGuard* guard_;
+  std::int64_t& steps_left_;
   const Options& options_;
   BrokerSet candidates_;
   std::vector<int> measured_;  // The active brokers whose capacity is known.
@@ -307,6 +319,8 @@ void relieve_disks(Placement& placement, Notes& notes) {
   }
 }
 
-void balance_bytes(Placement& placement) { ByteBalance(placement).run(); }
+void balance_bytes(Placement& placement, TrafficGuard* guard, std::int64_t& steps_left) {
+  if (guard == nullptr || steps_left >= 0) ByteBalance(placement, guard, steps_left).run();
+}
 
 }  // namespace penstock::planner

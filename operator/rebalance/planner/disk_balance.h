@@ -8,6 +8,7 @@
 
 #include "operator/rebalance/planner/notes.h"
 #include "operator/rebalance/planner/placement.h"
+#include "operator/rebalance/planner/traffic_guard.h"
 
 namespace penstock::planner {
 
@@ -15,7 +16,8 @@ namespace penstock::planner {
 void relieve_disks(Placement& placement, Notes& notes);
 
 // Evens out disk usage. With Options::balance_counts it keeps the counts as even as they are, which usually
-// means swapping a large replica for a small one.
-void balance_bytes(Placement& placement);
+// means swapping a large replica for a small one. `guard` is null if traffic is ignored. A guard can refuse
+// almost every move, so the search then stops when `steps_left` is used up.
+void balance_bytes(Placement& placement, TrafficGuard* guard, std::int64_t& steps_left);
 
 }  // namespace penstock::planner

@@ -37,7 +37,7 @@ bool ExchangeGraph::shift(const Shift& request, std::vector<int>& loads) {
       has_sink |= is_sink(broker);
     }
     if (!has_source || !has_sink) return has_moved;
-    is_cut_short_ = steps_ > steps_max_ && model_.lacked_space();
+    is_cut_short_ = steps_ > steps_max_ && model_.is_constrained();
     if (is_cut_short_) return has_moved;
     if (!is_built_) build();
     label_nodes();

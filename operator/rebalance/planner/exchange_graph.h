@@ -12,7 +12,7 @@
 // Lifetime: a graph refers to its units, which only it may change while a scope is selected.
 // Threads: one thread.
 // Bounds: memory is linear in the number of units. A chain has at most kHopsMax arcs. Once disk space
-// has ruled out a move, no phase starts after the scope has used its steps.
+// or traffic has ruled out a move, no phase starts after the scope has used its steps.
 #pragma once
 
 #include <array>
@@ -42,8 +42,8 @@ class Units {
   // Among equally cheap chains, units with a lower rank move first.
   virtual std::uint64_t rank(int partition, int from) const = 0;
   virtual void move(int partition, int from, int to) = 0;
-  // Returns whether a lack of disk space has ruled out a move.
-  virtual bool lacked_space() const = 0;
+  // Returns whether disk space or traffic has ruled out a move.
+  virtual bool is_constrained() const = 0;
 };
 
 // Brokers among which the units of a topic may move, as long as each keeps between `low` and `high` of them.

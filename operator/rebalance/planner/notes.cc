@@ -77,7 +77,33 @@ bool is_held_only_by_exclusion(const Placement& placement) {
   });
 }
 
-std::string message_of(const Note& note, const Placement& placement) {
+// These messages quote no rate, so that the status of a cluster does not change with every measurement.
+std::string traffic_message_of(const Note& note, std::string_view gap) {
+  if (note.kind == NoteKind::kTrafficUnknown) {
+    return (note.goal == Goal::kTrafficBalance
+                ? "No partition moves for its traffic while the traffic is unknown: "
+                : "Replica and leader counts stay uneven until the traffic is known, because evening them "
+                  "out "
+                  "could overload a broker: ") +
+           std::string(gap) + ".";
+  }
+  if (note.kind == NoteKind::kTrafficObserved)
+    return "The traffic of " + describe_brokers(note) + " is high. Partitions move if it stays high.";
+  if (note.kind == NoteKind::kHotBroker) {
+    return "Cannot lower the traffic of " + describe_brokers(note) +
+           " any further: the busy partitions are too large, excluded or recently moved, or racks and disk "
+           "space allow no better placement. Add partitions to the busiest topics, or add brokers.";
+  }
+  if (note.kind == NoteKind::kHotPartition) {
+    return "No placement evens out the traffic, because a single partition has more than the mean traffic of "
+           "a broker: " +
+           describe_partitions(note) + ". Add partitions to the topic, or spread its keys more evenly.";
+  }
+  return std::string(note.goal == Goal::kLeaderBalance ? "Preferred leader" : "Replica") +
+         " counts stay uneven, because evening them out would make the brokers' traffic uneven.";
+}
+
+std::string message_of(const Note& note, const Placement& placement, std::string_view traffic_gap) {
   const bool is_required = note.goal <= Goal::kReplicationFactor;
   const int limit_percent = is_required ? placement.required_fill_percent() : placement.fill_percent();
   switch (note.kind) {
@@ -122,6 +148,12 @@ std::string message_of(const Note& note, const Placement& placement) {
              (note.goal == Goal::kReplicationFactor
                   ? ": the replication factor must be at least 1."
                   : ": the replica list is empty, or has a negative or repeated broker ID.");
+    case NoteKind::kTrafficUnknown:
+    case NoteKind::kTrafficObserved:
+    case NoteKind::kHotBroker:
+    case NoteKind::kHotPartition:
+    case NoteKind::kKeptForTraffic:
+      return traffic_message_of(note, traffic_gap);
   }
   return {};
 }
@@ -165,11 +197,45 @@ bool Notes::are_racks_even() const {
   return true;
 }
 
-void Notes::explain_imbalance(bool lacked_space, bool is_cut_short, std::span<const int> leaders) {
-  if (is_even(placement_, [&](int i) { return std::span<const int>(placement_.partitions[i].replicas); })) {
-    if (is_even(placement_, [&](int i) { return leaders.subspan(i, leaders[i] == kNoBroker ? 0 : 1); }))
-      return;
-    note_for(is_cut_short ? NoteKind::kSearchLimit : NoteKind::kUnevenLeaders, Goal::kLeaderBalance);
+bool Notes::are_replicas_even() const {
+  return is_even(placement_, [&](int i) { return std::span<const int>(placement_.partitions[i].replicas); });
+}
+
+bool Notes::are_leaders_even(std::span<const int> leaders) const {
+  return is_even(placement_, [&](int i) { return leaders.subspan(i, leaders[i] == kNoBroker ? 0 : 1); });
+}
+
+void Notes::explain_traffic(const TrafficMap& traffic, bool is_withheld) {
+  const int limit_percent = 100 + placement_.options.traffic_start_percent;
+  for (const int broker : placement_.active) {
+    if (traffic.load_of(broker) > percent_of(traffic.reference_of(broker), limit_percent))
+      add_broker(is_withheld ? NoteKind::kTrafficObserved : NoteKind::kHotBroker, Goal::kTrafficBalance,
+                 broker);
+  }
+  for (int i = 0; i < std::ssize(placement_.partitions); ++i) {
+    if (traffic.replica_bytes(i, traffic.leader_of(i)) > percent_of(traffic.share(), limit_percent))
+      add(NoteKind::kHotPartition, Goal::kTrafficBalance, placement_.partitions[i]);
+  }
+}
+
+void Notes::explain_unknown_traffic(std::string_view gap, bool pauses_counts, std::span<const int> leaders) {
+  traffic_gap_ = gap;
+  if (placement_.options.balance_traffic) note_for(NoteKind::kTrafficUnknown, Goal::kTrafficBalance);
+  if (pauses_counts && !(are_replicas_even() && are_leaders_even(leaders)))
+    note_for(NoteKind::kTrafficUnknown, Goal::kReplicaBalance);
+}
+
+void Notes::explain_imbalance(const CountObstacles& obstacles, std::span<const int> leaders) {
+  const bool lacked_space = obstacles.lacked_space;
+  // The note about the search limit blames the volumes.
+  const bool is_cut_short = obstacles.is_cut_short && lacked_space;
+  const bool has_even_replicas = are_replicas_even();
+  if (has_even_replicas && are_leaders_even(leaders)) return;
+  if (obstacles.is_kept_for_traffic)
+    note_for(NoteKind::kKeptForTraffic, has_even_replicas ? Goal::kLeaderBalance : Goal::kReplicaBalance);
+  if (has_even_replicas) {
+    if (is_cut_short || !obstacles.is_kept_for_traffic)
+      note_for(is_cut_short ? NoteKind::kSearchLimit : NoteKind::kUnevenLeaders, Goal::kLeaderBalance);
     return;
   }
   const bool has_pinned = !std::ranges::all_of(
@@ -178,7 +244,8 @@ void Notes::explain_imbalance(bool lacked_space, bool is_cut_short, std::span<co
   if (is_cut_short) note_for(NoteKind::kSearchLimit, Goal::kReplicaBalance);
   if (has_pinned) note_for(NoteKind::kPinned, Goal::kReplicaBalance);
   // Even racks can be the cause too, if fenced or cordoned brokers hold replicas in some of them.
-  if (!are_racks_even() || (placement_.racks.size() > 1 && !lacked_space && !has_pinned)) {
+  const bool is_explained = lacked_space || has_pinned || obstacles.is_kept_for_traffic;
+  if (!are_racks_even() || (placement_.racks.size() > 1 && !is_explained)) {
     note_for(NoteKind::kUnevenRacks, Goal::kReplicaBalance);
   }
 }
@@ -188,7 +255,7 @@ void Notes::start_round() {
 }
 
 std::vector<Note> Notes::finish() {
-  for (Note& note : notes_) note.message = message_of(note, placement_);
+  for (Note& note : notes_) note.message = message_of(note, placement_, traffic_gap_);
   std::sort(notes_.begin(), notes_.end(),
             [](const Note& a, const Note& b) { return std::tie(a.goal, a.kind) < std::tie(b.goal, b.kind); });
   return std::move(notes_);

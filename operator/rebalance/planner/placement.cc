@@ -196,6 +196,16 @@ bool Placement::is_in_sync(const PlacedPartition& partition, int broker) const {
   return holds(partition.source->isr, brokers[broker].id);
 }
 
+int Placement::default_leader(const PlacedPartition& partition) const {
+  if (holds(partition.replicas, partition.preferred_leader)) return partition.preferred_leader;
+  if (holds(partition.replicas, partition.leader) && active.contains(partition.leader))
+    return partition.leader;
+  for (const int broker : partition.replicas) {
+    if (active.contains(broker)) return broker;
+  }
+  return partition.replicas.front();
+}
+
 int Placement::count_in_rack(std::span<const int> replicas, int rack) const {
   int count = 0;
   for (const int broker : replicas) count += brokers[broker].rack == rack ? 1 : 0;

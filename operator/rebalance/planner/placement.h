@@ -97,6 +97,8 @@ class Placement {
   // Returns whether count balancing may copy the partition.
   bool may_balance(const PlacedPartition& partition) const;
   bool is_in_sync(const PlacedPartition& partition, int broker) const;
+  // Returns the leader that causes the least change.
+  int default_leader(const PlacedPartition& partition) const;
   int count_in_rack(std::span<const int> replicas, int rack) const;
   RackSpread spread_of(std::span<const int> replicas) const;
 

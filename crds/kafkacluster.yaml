@@ -1174,7 +1174,7 @@ spec:
                     # It has no type, because YAML 1.1 reads an unquoted Off as false.
                     x-kubernetes-preserve-unknown-fields: true
                     enum: ["Off", OnScale, Continuous, false]
-                    description: Off starts no balancing moves. OnScale evens out the replicas and leaders of each topic after brokers are added or removed, and repairs rack placement at any time. Continuous also evens them out at all times, and relieves full disks. The value false, which is how YAML reads an unquoted Off, means Off. Defaults to OnScale.
+                    description: Off starts no balancing moves. OnScale evens out the replicas and leaders of each topic after brokers are added or removed, and repairs rack placement at any time. Continuous also evens them out at all times, evens out the brokers' traffic, and relieves full disks. The value false, which is how YAML reads an unquoted Off, means Off. Defaults to OnScale.
                   bytesPerSecond:
                     x-kubernetes-int-or-string: true
                     description: Hard limit on the replication traffic of moving partitions on each broker, such as 100Mi, for balancing, scale-down and replication factor changes. A leader can exceed it while an existing replica catches up to rejoin the ISR. If omitted, each broker may copy 50Mi on top of what producers write to those partitions. A change also applies to running reassignments.

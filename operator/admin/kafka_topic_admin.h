@@ -54,6 +54,7 @@ class KafkaTopicAdmin final : public TopicAdmin {
   aio::Task<base::Result<>> elect_preferred_leaders(PartitionLists partitions) override;
   aio::Task<base::Result<LogDirs>> describe_log_dirs(std::int32_t broker,
                                                      std::optional<PartitionLists> partitions) override;
+  aio::Task<view::ClusterTraffic> describe_traffic(std::vector<std::int32_t> brokers) override;
   aio::Task<base::Result<std::map<std::string, Configs>>> describe_topic_configs(
       std::vector<std::string> topics, std::vector<std::string> keys) override;
   aio::Task<base::Result<std::map<std::string, Configs>>> describe_effective_configs(

@@ -1,5 +1,6 @@
-// The call of KafkaTopicAdmin that sees the brokers' volumes.
+// The calls of KafkaTopicAdmin that read the brokers' volumes and traffic.
 #include "base/saturating.h"
+#include "kafka/client/traffic.h"
 #include "operator/admin/kafka_answers.h"
 #include "operator/admin/kafka_topic_admin.h"
 
@@ -50,6 +51,10 @@ aio::Task<Result<LogDirs>> KafkaTopicAdmin::describe_log_dirs(std::int32_t broke
     }
   }
   co_return dirs;
+}
+
+aio::Task<view::ClusterTraffic> KafkaTopicAdmin::describe_traffic(std::vector<std::int32_t> brokers) {
+  return view::read_traffic(client_, std::move(brokers), true);
 }
 
 }  // namespace penstock::reconcile

@@ -28,6 +28,10 @@ namespace penstock::mirror {
 struct MirrorStates;
 }
 
+namespace penstock::view {
+struct ClusterTraffic;
+}
+
 namespace penstock::reconcile {
 
 using Configs = std::map<std::string, std::string>;
@@ -159,6 +163,8 @@ class TopicAdmin {
   // Lists all of the broker's replicas if `partitions` is unset.
   virtual aio::Task<base::Result<LogDirs>> describe_log_dirs(std::int32_t broker,
                                                              std::optional<PartitionLists> partitions) = 0;
+  // Returns each broker's traffic with its history, or a gap in its place. See kafka/client/traffic.h.
+  virtual aio::Task<view::ClusterTraffic> describe_traffic(std::vector<std::int32_t> brokers) = 0;
   // Those of `keys` that are set on the topics themselves; topics with none of them are left out.
   virtual aio::Task<base::Result<std::map<std::string, Configs>>> describe_topic_configs(
       std::vector<std::string> topics, std::vector<std::string> keys) = 0;

@@ -153,13 +153,16 @@ class Decider {
 
   void choose_starts() {
     const auto& moves = seen_.plan.moves;
-    // Replicas are reordered last, because later plans may choose other leaders for the copies.
+    // Replicas are reordered last, because later plans may choose other leaders for the copies. Traffic
+    // balancing waits with them, because it depends on the final placement.
     const bool has_copies = std::ranges::any_of(moves, [](const planner::Move& move) {
-      return !move.adding.empty() && move.wait != planner::Wait::kDiskSpace;
+      return !move.adding.empty() && move.wait != planner::Wait::kDiskSpace &&
+             move.goal != planner::Goal::kTrafficBalance;
     });
     std::size_t reorders = 0;
     for (const planner::Move& move : moves) {
       if (move.wait != planner::Wait::kNone || is_required_goal(move.goal) != is_draining_) continue;
+      if (has_copies && move.goal == planner::Goal::kTrafficBalance) continue;
       PartitionKey key(move.topic, move.partition);
       if (must_cancel_first(partition_of(key), move.replicas) && can_cancel_move(partition_of(key))) {
         decision_.own.erase(key);
@@ -249,6 +252,9 @@ class Decider {
       return set_state(BalanceState::kRebalancing, kFactorChangeReason);
     if (is_acting || progress.running_moves > 0) return set_state(BalanceState::kRebalancing);
     if (is_draining_) return describe_blocked_drain();
+    if (const planner::Note* wait = seen_.plan.find_traffic_wait();
+        wait != nullptr && seen_.plan.moves.empty())
+      return set_state(BalanceState::kWaiting, std::string(planner::to_string(wait->kind)), wait->message);
     if (seen_.plan.moves.empty()) return set_state(BalanceState::kBalanced);
     if (std::ranges::any_of(seen_.plan.moves,
                             [](const auto& move) { return move.wait == planner::Wait::kNone; }))

@@ -16,7 +16,7 @@
 
 namespace penstock::reconcile {
 
-// A partition that has moved is not moved again for its size during this time.
+// A partition that has moved is not moved again for its size or its traffic during this time.
 inline constexpr std::int64_t kCooldownMs = 3'600'000;
 inline constexpr std::size_t kCooldownsMax = 10'000;
 // Each leader change of an internal topic moves a coordinator, so only this many happen in 2 s.

@@ -39,7 +39,10 @@ struct BalanceRequest {
   std::set<std::int32_t> brokers{};
   std::map<std::string, std::int32_t> replication_factors{};  // Other topics keep their replica counts.
   std::optional<BalanceHold> hold{};                          // The engine adds the holds that Kafka shows.
-  bool elects_leaders = true;
+  bool elects_leaders = true;    // Without it, the engine does not balance traffic either.
+  bool ignores_traffic = false;  // The engine then balances as if the brokers did not count their traffic.
+  // Traffic moves start only after plans have called for them for a while. See traffic_watch.h.
+  bool waits_for_lasting_gain = false;
 };
 
 struct FactorChange {

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 
+#include "base/aio/sleep.h"
+#include "kafka/client/traffic.h"
 #include "operator/rebalance/decision.h"
 #include "operator/rebalance/factor_change.h"
 #include "operator/rebalance/logger.h"
 #include "operator/rebalance/snapshot.h"
 #include "operator/rebalance/throttle.h"
+#include "operator/rebalance/traffic_watch.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -18,6 +21,8 @@ constexpr std::int64_t kAllSizesMaxAgeMs = 60'000;
 constexpr std::int64_t kLagsMaxAgeMs = 2'000;
 // A broker deletes a replica's files file.delete.delay.ms after its move, which is 60 s by default.
 constexpr std::int64_t kFreeingSpaceMs = 120'000;
+constexpr std::int64_t kTrafficMaxAgeMs = 60'000;
+constexpr std::int64_t kUnknownTrafficMaxAgeMs = 10'000;
 constexpr std::size_t kPartitionsPerSecondOfPause = 25'000;
 
 std::size_t count_partitions(const ClusterLayout& layout) {
@@ -41,6 +46,18 @@ std::set<std::string> topics_in(const RebalanceDecision& decision) {
   for (const PartitionKey& key : decision.own) topics.insert(key.first);
   for (const PartitionMove& move : decision.starts) topics.insert(move.topic);
   return topics;
+}
+
+bool depends_on_traffic(const BalanceRequest& request) {
+  const planner::Options& goals = request.goals;
+  return !request.ignores_traffic && (goals.balance_counts || goals.balance_bytes || goals.balance_traffic);
+}
+
+// The planner assumes that the preferred replicas lead, which only elections make true.
+planner::Options effective_goals(const BalanceRequest& request) {
+  planner::Options goals = request.goals;
+  goals.balance_traffic = goals.balance_traffic && request.elects_leaders;
+  return goals;
 }
 
 // Keeps the sizes of a cluster, and reads them again when they are old or the cluster has changed.
@@ -115,8 +132,9 @@ class Rebalancer::Engine {
     CO_TRY_ASSIGN(const ClusterLayout layout, co_await admin.describe_layout());
     CO_TRY(co_await cache_.update(admin, layout, now_ms));
     BalancePreview preview{make_snapshot(layout, cache_.sizes(), request, memory_.cooling_down(now_ms)), {}};
-    preview.plan =
-        co_await plan_off_reactor(reactor_, [&] { return planner::plan(preview.snapshot, request.goals); });
+    if (depends_on_traffic(request)) add_traffic(co_await read_traffic(admin, layout), preview.snapshot);
+    preview.plan = co_await plan_off_reactor(
+        reactor_, [&] { return planner::plan(preview.snapshot, effective_goals(request)); });
     preview.seconds = throttled_seconds(preview.plan, request.bytes_per_second);
     co_return preview;
   }
@@ -125,12 +143,15 @@ class Rebalancer::Engine {
                                           const BalanceRequest& request, std::int64_t now_ms) {
     CO_TRY(co_await cache_.update(admin, layout, now_ms));
     CO_TRY_ASSIGN(const auto proven, co_await find_own_moves(admin, layout));
-    planner::Options goals = request.goals;
+    if (depends_on_traffic(request)) co_await update_traffic(admin, layout, now_ms);
+    planner::Options goals = effective_goals(request);
     // Byte balancing that has started continues down to its lower threshold.
     if (is_balancing_bytes_) goals.bytes_start_percent = goals.bytes_stop_percent;
     const auto cooling_down = memory_.cooling_down(now_ms);
     const planner::Plan plan = co_await plan_off_reactor(reactor_, [&] {
-      return planner::plan(make_snapshot(layout, cache_.sizes(), request, cooling_down), goals);
+      planner::Snapshot snapshot = make_snapshot(layout, cache_.sizes(), request, cooling_down);
+      if (!depends_on_traffic(request)) return planner::plan(snapshot, goals);
+      return traffic_.plan(std::move(snapshot), goals, request.waits_for_lasting_gain, now_ms);
     });
     is_balancing_bytes_ = std::ranges::any_of(
         plan.moves, [](const planner::Move& move) { return move.goal == planner::Goal::kByteBalance; });
@@ -225,6 +246,25 @@ class Rebalancer::Engine {
   std::size_t partitions() const { return cache_.partitions(); }
 
  private:
+  aio::Task<TrafficReading> read_traffic(TopicAdmin& admin, const ClusterLayout& layout) {
+    const view::ClusterTraffic reports = co_await admin.describe_traffic(broker_ids_of(layout));
+    if (reactor_ == nullptr) co_return to_traffic_reading(reports);
+    co_return co_await aio::run_blocking(*reactor_, [&reports] { return to_traffic_reading(reports); });
+  }
+
+  aio::Task<> update_traffic(TopicAdmin& admin, const ClusterLayout& layout, std::int64_t now_ms) {
+    auto brokers = broker_ids_of(layout);
+    std::ranges::sort(brokers);
+    if (brokers == traffic_brokers_ && std::abs(now_ms - traffic_read_at_ms_) < traffic_max_age_ms_)
+      co_return;
+    TrafficReading reading = co_await read_traffic(admin, layout);
+    traffic_max_age_ms_ =
+        reading.state == planner::TrafficState::kUnknown ? kUnknownTrafficMaxAgeMs : kTrafficMaxAgeMs;
+    traffic_brokers_ = std::move(brokers);
+    traffic_read_at_ms_ = now_ms;
+    traffic_.record(std::move(reading), now_ms);
+  }
+
   // The throttled replicas of finished moves are removed from the topics in `marked`.
   static aio::Task<Result<>> act(TopicAdmin& admin, const ClusterLayout& layout, RebalanceDecision& decision,
                                  std::set<std::string> marked) {
@@ -246,6 +286,10 @@ class Rebalancer::Engine {
   aio::Reactor* const reactor_;
   SizeCache cache_;
   RebalanceMemory memory_;
+  TrafficWatch traffic_;
+  std::vector<std::int32_t> traffic_brokers_;
+  std::int64_t traffic_read_at_ms_ = 0;
+  std::int64_t traffic_max_age_ms_ = 0;
   std::set<std::string> marked_topics_;  // They may list the replicas of moves that have finished since.
   bool is_balancing_bytes_ = false;
   std::int64_t planned_moves_ = 0;

@@ -11,12 +11,13 @@
 //   CO_TRY(co_await remove_throttles(admin, brokers));
 //
 // The process may be killed at any point. A new Rebalancer derives the work and the ownership of moves from
-// the cluster, and loses only cooldowns, stall timers and the measured rate. It works without permission
-// for DescribeLogDirs, but then knows no sizes and detects no stall.
+// the cluster, and loses only cooldowns, timers and measurements. It works without permission for
+// DescribeLogDirs, but then knows neither sizes nor traffic, and detects no stall.
 //
 // Lifetime: use one Rebalancer per cluster. It and the arguments of a call must outlive the call.
 // Threads: one reactor, and calls do not overlap. The planner runs on the reactor's blocking pool.
-// Bounds: between steps it keeps 8 bytes per partition, the running moves, and up to 10,000 cooldowns.
+// Bounds: between steps it keeps 8 bytes per partition, the running moves, up to 10,000 cooldowns, and the
+// traffic of each partition that has any.
 // Errors: those of TopicAdmin. A step that failed can be repeated.
 #pragma once
 
@@ -43,7 +44,8 @@ class Rebalancer {
   explicit Rebalancer(aio::Reactor* reactor = nullptr);
   ~Rebalancer();
 
-  // Returns the whole plan, and changes nothing in the cluster.
+  // Returns the whole plan, with the traffic moves that a step would still wait with, and changes nothing in
+  // the cluster.
   aio::Task<base::Result<BalancePreview>> preview(TopicAdmin& admin, const BalanceRequest& request,
                                                   std::int64_t now_ms);
 

@@ -132,6 +132,9 @@ aio::Task<base::Result<BalancingOutcome>> balance_cluster(ClusterContext& contex
   BalanceRequest request = balance_request_of(context);
   request.brokers = requested_brokers(context);
   request.hold = find_cluster_hold(context);
+  // Only a change of the brokers justifies evening out the counts while the traffic is unknown.
+  request.goals.momentum.is_scaling =
+      before.contains("brokers") && before["brokers"] != Json(request.brokers);
   if (repairs_racks) request.goals = planner::Options::racks_only();
   if (!has_goals) {
     // The moves of a previous mode, and of replication factor changes, are supervised until they finish.
@@ -161,7 +164,8 @@ BalanceRequest balance_request_of(const ClusterContext& context) {
           .moves_max = static_cast<std::size_t>(spec.moves_max),
           .excluded_topics = spec.excluded_topics,
           .elects_leaders = automatic == context.cluster.config.end() ||
-                            !base::is_same_config_value(automatic->second, "false")};
+                            !base::is_same_config_value(automatic->second, "false"),
+          .waits_for_lasting_gain = true};
 }
 
 aio::Task<base::Result<BalanceProgress>> step_rebalancer(ClusterContext& context, TopicAdmin& admin,

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/rebalance/decision.h"
+#include "operator/rebalance/traffic_watch.h"
 #include "tests/unit/operator/world/sweep.h"
 #include "tests/unit/operator/world/world.h"
 
@@ -411,6 +412,65 @@ TEST(Balancing, ContinuousRepairsRacksAndRelievesDisksButRarelyLooks) {
   EXPECT_EQ(world.kube.writes(), writes) << world.kube.log().back();
   EXPECT_EQ(world.admin.changes, changes);
   world.expect_no_throttle();
+}
+
+// Broker 0 leads one large and three small partitions. Only uneven leader counts even out the traffic.
+struct HotWorld : BalancedWorld {
+  explicit HotWorld(const char* balancing) : BalancedWorld(balancing) {
+    std::vector<std::int64_t> rates(12, 1 << 20);
+    rates[0] = 5 << 20;
+    admin.write_rates = {{{"test", rates}}};
+  }
+  void wait_until_relieved() {
+    for (std::int64_t waited_ms = 0; waited_ms <= 2 * kLeaderRemedyDelayMs; waited_ms += 120'000)
+      wait_ms(120'000);
+  }
+  std::int64_t leaders_beside_large_partition() {
+    return std::ranges::count(partitions(), partitions()[0].leader, &PartitionState::leader) - 1;
+  }
+};
+
+TEST(Balancing, ContinuousEvensOutLastingTrafficByLeaderChanges) {
+  HotWorld world(R"({"mode":"Continuous"})");
+  world.wait_ms(120'000);
+  EXPECT_EQ(world.leaders_beside_large_partition(), 3);
+  EXPECT_EQ(world.status()["notes"][0]["reason"], "TrafficObserved") << world.status();
+  world.wait_until_relieved();
+  EXPECT_LE(world.leaders_beside_large_partition(), 1);
+  EXPECT_EQ(world.admin.copies, 0u);
+  EXPECT_EQ(world.status()["state"], "Balanced") << world.status();
+  world.wait_ms(120'000);
+  const int writes = world.kube.writes();
+  const int changes = world.admin.changes;
+  for (int i = 0; i < 5; ++i) world.wait_ms(120'000);
+  EXPECT_EQ(world.admin.changes, changes);
+  EXPECT_EQ(world.kube.writes(), writes) << world.kube.log().back();
+}
+
+TEST(Balancing, KeepsThePlacementForTrafficWhileThatIsUnknownAndInOtherModes) {
+  HotWorld world(R"({"mode":"Continuous"})");
+  world.wait_until_relieved();
+  world.admin.is_traffic_history_short = true;
+  world.wait_ms(120'000);
+  EXPECT_EQ(world.status()["reason"], "TrafficUnknown") << world.status();
+  EXPECT_LE(world.leaders_beside_large_partition(), 1);
+  for (const char* mode : {R"({"mode":"Off"})", R"({"mode":"OnScale"})"}) {
+    world.set_balancing(mode);
+    world.settle();
+  }
+  EXPECT_EQ(world.status()["reason"], "TrafficUnknown") << world.status();
+  world.admin.is_traffic_history_short = false;
+  world.wait_ms(120'000);
+  EXPECT_EQ(world.status()["state"], "Balanced") << world.status();
+  EXPECT_LE(world.leaders_beside_large_partition(), 1);
+}
+
+TEST(Balancing, FillsNewBrokersBeforeTheirTrafficIsKnown) {
+  HotWorld world("{}");
+  world.admin.is_traffic_history_short = true;
+  world.scale(6);
+  world.settle();
+  world.expect_even();
 }
 
 TEST(Balancing, RelievesADiskOnlyOnceWhileTheMovedFilesAwaitDeletion) {

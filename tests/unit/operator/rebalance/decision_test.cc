@@ -53,6 +53,21 @@ TEST_F(Decisions, LimitMovesPerBrokerAndPerCluster) {
   EXPECT_EQ(decide().starts.size(), 2u) << "a move of another tool takes a slot";
 }
 
+TEST_F(Decisions, StartTrafficMovesTogetherAndAfterOtherCopies) {
+  add_brokers(3);
+  layout.topics["a"].assign(3, {0, {0, 1}, {0, 1}, {}, {}});
+  const auto move_of = [](std::int32_t index, planner::BrokerIds replicas, planner::Goal goal) {
+    return planner::Move{
+        "a", index, {0, 1}, replicas, without_ids(replicas, {0, 1}), without_ids({0, 1}, replicas), 0, goal};
+  };
+  planner::Plan plan{.moves = {move_of(0, {0, 2}, planner::Goal::kReplicaBalance),
+                               move_of(1, {2, 1}, planner::Goal::kTrafficBalance),
+                               move_of(2, {1, 0}, planner::Goal::kTrafficBalance)}};
+  EXPECT_EQ(decide_rebalance({layout, sizes, plan, proven, now_ms}, request, memory).starts.size(), 1u);
+  plan.moves.erase(plan.moves.begin());
+  EXPECT_EQ(decide_rebalance({layout, sizes, plan, proven, now_ms}, request, memory).starts.size(), 2u);
+}
+
 TEST_F(Decisions, MoveFewCoordinatorsAtATime) {
   add_brokers(10);
   add_topic("__consumer_offsets", 50, 5);

@@ -1,4 +1,5 @@
 // The calls of FakeTopicAdmin that only the rebalancing engine makes.
+#include "kafka/client/traffic.h"
 #include "tests/unit/operator/world/fake_topic_admin.h"
 
 namespace penstock::reconcile {
@@ -51,6 +52,33 @@ aio::Task<base::Result<LogDirs>> FakeTopicAdmin::describe_log_dirs(std::int32_t 
   if (usable_bytes_max.contains(broker))
     dirs.usable_bytes = std::min(dirs.usable_bytes, usable_bytes_max[broker]);
   co_return dirs;
+}
+
+aio::Task<view::ClusterTraffic> FakeTopicAdmin::describe_traffic(std::vector<std::int32_t> ids) {
+  constexpr std::int64_t kEndMs = 600'000;
+  view::ClusterTraffic traffic;
+  if (!write_rates) {
+    traffic.gaps.push_back(
+        {"traffic", std::nullopt, base::fail(base::Errc::kUnsupported, "not counted").error()});
+    co_return traffic;
+  }
+  for (const std::int32_t id : ids) {
+    traffic.brokers[id] = {.time_ms = kEndMs,
+                           .counting_since_ms = is_traffic_history_short ? kEndMs : 0,
+                           .interval_ms = 1'000,
+                           .history_end_ms = kEndMs};
+  }
+  for (const auto& [topic, rates] : *write_rates) {
+    for (std::size_t i = 0; i < rates.size(); ++i) {
+      const auto leader = traffic.brokers.find(topics.at(topic).layout.at(i).leader);
+      if (leader == traffic.brokers.end()) continue;
+      leader->second.topics[topic].partitions.push_back(
+          {.index = static_cast<std::int32_t>(i),
+           .rates = {.bytes_in = static_cast<double>(rates[i])},
+           .history = {.bytes_in = std::vector<std::int64_t>(view::kSustainedIntervals, rates[i])}});
+    }
+  }
+  co_return traffic;
 }
 
 }  // namespace penstock::reconcile

@@ -189,6 +189,7 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   aio::Task<base::Result<>> elect_preferred_leaders(PartitionLists partitions) override;
   aio::Task<base::Result<LogDirs>> describe_log_dirs(std::int32_t broker,
                                                      std::optional<PartitionLists> partitions) override;
+  aio::Task<view::ClusterTraffic> describe_traffic(std::vector<std::int32_t> brokers) override;
   aio::Task<base::Result<std::map<std::string, Configs>>> describe_topic_configs(
       std::vector<std::string> names, std::vector<std::string> keys) override {
     CO_TRY(check_answers());
@@ -371,6 +372,10 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   std::map<std::string, KeyedRecords> records;            // An empty value is a tombstone.
   bool rejects_records = false;
   bool denies_log_dirs = false;
+  // These are the bytes per second that each partition receives, by topic. If unset, no broker counts
+  // traffic.
+  std::optional<std::map<std::string, std::vector<std::int64_t>>> write_rates;
+  bool is_traffic_history_short = false;  // The brokers have just started.
   Configs defaults;
   Configs topic_defaults = {{"cleanup.policy", "delete"},
                             {"retention.bytes", "-1"},

@@ -11,6 +11,7 @@
 #include "cli/kube/kube_command.h"
 #include "cli/kube/manifests.h"
 #include "cli/kube/pruning.h"
+#include "kafka/client/traffic.h"
 #include "kafka/messages/create_topics_request.h"
 #include "kafka/messages/create_topics_response.h"
 #include "operator/resources/desired/desired.h"
@@ -145,6 +146,12 @@ Task<> read_kafka(kafka::AdminClient& admin, std::vector<std::string> topics, st
   if (!cluster) live.why_no_kafka = cluster.error().what();
   if (!cluster) co_return;
   plan::LiveKafka& kafka = live.kafka.emplace(std::move(*cluster));
+  std::vector<std::int32_t> unfenced;
+  for (const view::Broker& broker : kafka.cluster.brokers) {
+    if (!broker.is_fenced) unfenced.push_back(broker.id);
+  }
+  kafka.traffic =
+      reconcile::to_traffic_reading(co_await view::read_traffic(admin, std::move(unfenced), true));
   const auto is_new = [&](const std::string& name) { return kafka.cluster.topic(name) == nullptr; };
   if (const auto first = std::ranges::find_if(topics, is_new); first != topics.end() && !limited.empty())
     kafka.topic_defaults = co_await read_topic_defaults(admin, *first);

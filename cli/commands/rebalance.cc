@@ -40,6 +40,7 @@ constexpr OptionSpec kRebalanceOptions[] = {
     {"repair-racks", "", "Also spread the replicas of each partition over as many racks as possible."},
     {"balance-disks", "",
      "Also move replicas off disks that are above --disk-limit, and even out disk usage."},
+    {"ignore-traffic", "", "Even out the counts of replicas and leaders, whatever their traffic is."},
     {"disk-limit", "PERCENT", "Disk usage beyond which balancing adds no replica to a broker (default 80)."},
     {"throttle", "BYTES",
      "Bytes per second that each broker may send and fetch for moves (default: 50Mi plus their write rate)."},
@@ -174,6 +175,12 @@ class RebalanceCommand {
             RebalanceOutcome::kUnfinished,
             "The brokers cannot be drained completely. The notes of the plan say why."};
       }
+      if (!has_work && preview.plan.find_traffic_wait() != nullptr) {
+        co_return RebalanceOutcome{
+            RebalanceOutcome::kUnfinished,
+            "The rebalance cannot start while the traffic is unknown. Repeat the command "
+            "in a few minutes, or add --ignore-traffic."};
+      }
     }
     if (settings_.is_dry_run)
       co_return RebalanceOutcome{has_work ? RebalanceOutcome::kPlanned : RebalanceOutcome::kFinished};
@@ -208,11 +215,13 @@ class RebalanceCommand {
     const diagnosis::BalancingStatus status = operator_balancing_status(cluster);
     const bool is_active = !cluster.is_null() && status.is_unfinished();
     bool has_work = is_active;
+    bool balances_traffic = false;
     // Only the operator knows which brokers are leaving, so its own figures replace the preview then.
     if (is_what_if || !is_active || !is_scaling(cluster)) {
       const auto request = is_what_if ? settings_.request : operator_balance_request(cluster);
       CO_TRY_ASSIGN(const auto preview, co_await show_preview(request));
       has_work = has_work || !preview.plan.moves.empty();
+      balances_traffic = preview.plan.momentum.traffic != planner::TrafficRemedy::kNone;
     }
     if (!has_work) co_return RebalanceOutcome{.latest = status};
     if (!is_active && is_what_if) {
@@ -222,7 +231,8 @@ class RebalanceCommand {
                                  status};
     }
     if (!is_active)
-      co_return RebalanceOutcome{RebalanceOutcome::kPlanned, operator_balancing_advice(cluster), status};
+      co_return RebalanceOutcome{RebalanceOutcome::kPlanned,
+                                 operator_balancing_advice(cluster, balances_traffic), status};
     if (!settings_.is_dry_run)
       co_return co_await follow_operator(reactor_, *kube_, cluster, settings_.limits);
     co_return RebalanceOutcome{
@@ -289,7 +299,7 @@ extern const Command rebalance_command;
 const Command rebalance_command = {
     .name = "rebalance",
     .tool_name = "",
-    .summary = "Even out partitions among the brokers, or drain brokers.",
+    .summary = "Even out partitions and traffic among the brokers, or drain brokers.",
     .synopsis = "[--dry-run | --yes | --cancel] [--drain BROKER] [options]",
     .details =
         "The command shows a plan, asks for confirmation, and reassigns a few partitions at a time under a\n"
@@ -301,12 +311,14 @@ const Command rebalance_command = {
         "  0    The rebalance has finished or was cancelled, or no move is needed.\n"
         "  1    An error occurred, or the rebalance was not confirmed.\n"
         "  2    Moves are planned or running, but the command only previewed them.\n"
-        "  3    Work remains: --timeout or --patience expired, or a broker cannot be drained.\n"
+        "  3    Work remains: --timeout or --patience expired, a broker cannot be drained, or uneven\n"
+        "       counts must wait until the traffic is known.\n"
         "  130  The command was interrupted.\n\n"
         "JSON fields (unknown values are null):\n"
         "  result (Finished, Failed, Planned, Unfinished or Interrupted), message, managedByOperator\n"
         "  plan: copies, bytes, leaderChanges, runningMoves, bytesPerSecond, estimatedSeconds\n"
-        "  plan.brokers[]: id, rack, state, and before and after with replicas, leaders, bytes\n"
+        "  plan.brokers[]: id, rack, state, and before and after with replicas, leaders, bytes, traffic\n"
+        "    (network bytes per second, in and out)\n"
         "  plan.moves[]: topic, partition, before[], after[], bytes, goal\n"
         "  plan.notes[]: reason, message\n"
         "  progress: state, reason, runningMoves, remainingMoves, remainingBytes",

@@ -84,6 +84,7 @@ std::optional<std::int32_t> planned_factor(const Target& target, const view::Top
 planner::Snapshot snapshot_after(const Target& target, const ClusterChange& change) {
   const view::Cluster& cluster = target.live.kafka->cluster;
   planner::Snapshot snapshot = reassign::snapshot_of(cluster);
+  if (change.rebalances) reconcile::add_traffic(target.live.kafka->traffic, snapshot);
   std::erase_if(snapshot.brokers, [&](const planner::Broker& broker) {
     return broker.state == planner::BrokerState::kFenced && cluster.broker(broker.id)->replicas == 0;
   });
@@ -218,6 +219,10 @@ PredictedMoves predict_moves(const Target& target) {
                               : change.mode == BalancingMode::kContinuous ? planner::Options::continuous()
                                                                           : planner::Options::on_scale());
   attribute_moves(target, planned, predicted);
+  for (const planner::BrokerLoad& load : planned.brokers) {
+    predicted.peak_traffic_before = std::max(predicted.peak_traffic_before, load.traffic_before);
+    predicted.peak_traffic_after = std::max(predicted.peak_traffic_after, load.traffic_after);
+  }
   for (const planner::Note& note : planned.notes) {
     if (note.kind != planner::NoteKind::kUnknownSizes) predicted.notes.push_back(note.message);
   }
@@ -264,6 +269,11 @@ void add_move_steps(const Target& target, Steps& steps) {
                      .text = fmt::format("the replica lists of {} change, and no data is copied",
                                          cli::counted(predicted.cluster.moves, "partition")),
                      .moves = predicted.cluster.moves});
+  }
+  if (predicted.peak_traffic_before != predicted.peak_traffic_after) {
+    steps.push_back({Effect::kNote, fmt::format("the traffic of the busiest broker goes from {}/s to {}/s",
+                                                cli::size_text(predicted.peak_traffic_before),
+                                                cli::size_text(predicted.peak_traffic_after))});
   }
   for (const std::string& note : predicted.notes) steps.push_back({Effect::kNote, note});
 }

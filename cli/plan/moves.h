@@ -32,6 +32,8 @@ struct PredictedMoves {
   bool is_balancing_off = false;
   bool rebalances = false;  // The change makes the operator balance the cluster.
   bool guesses_racks = false;
+  // The busiest broker has this many bytes per second now, and after the moves. They are unset if unknown.
+  std::optional<std::int64_t> peak_traffic_before, peak_traffic_after;
   MoveTotals cluster;
   std::map<std::string, MoveTotals> topics;
   std::vector<std::string> notes;

@@ -13,6 +13,7 @@
 
 #include "kafka/client/cluster.h"
 #include "kafka/client/configs.h"
+#include "operator/rebalance/traffic_watch.h"
 
 namespace penstock::plan {
 
@@ -38,6 +39,7 @@ struct LiveKafka {
   view::Configs broker;  // Of one.
   // A new topic would have these configs. They are read only if a namespace's limits need them.
   std::map<std::string, std::string> topic_defaults{};
+  reconcile::TrafficReading traffic{};
 };
 
 // A KafkaCluster that the resources are about.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/config_text.h"
 #include "kafka/client/configs.h"
 #include "operator/resources/cluster/kafka_cluster.h"
 
@@ -57,12 +58,17 @@ Task<Result<kube::Json>> find_cluster_by_id(kube::KubeClient& client, std::strin
 
 reconcile::BalanceRequest operator_balance_request(const kube::Json& cluster) {
   reconcile::BalanceRequest request;
+  request.goals.balance_traffic = cluster.is_null() || !operator_balancing_status(cluster).is_unfinished();
+  if (cluster.is_null()) return request;
   const auto parsed = resources::KafkaCluster::parse(cluster);
   if (!parsed) return request;
   if (parsed->balancing.mode == resources::BalancingMode::kContinuous)
     request.goals = planner::Options::continuous();
   request.bytes_per_second = parsed->balancing.bytes_per_second;
   request.excluded_topics = parsed->balancing.excluded_topics;
+  if (const auto automatic = parsed->config.find("auto.leader.rebalance.enable");
+      automatic != parsed->config.end())
+    request.elects_leaders = !base::is_same_config_value(automatic->second, "false");
   return request;
 }
 
@@ -83,19 +89,22 @@ bool is_scaling(const kube::Json& cluster) {
   return !parsed || parsed->brokers() != std::ssize(kube::list_at(cluster, "/status/brokers"));
 }
 
-std::string operator_balancing_advice(const kube::Json& cluster) {
+std::string operator_balancing_advice(const kube::Json& cluster, bool balances_traffic) {
+  const std::string mode = cluster.is_null() ? "" : kube::text_at(cluster, "/status/balancing/mode");
+  const char* modes = balances_traffic || mode == "OnScale" ? "Continuous" : "OnScale or Continuous";
   if (cluster.is_null()) {
-    return "The operator manages this cluster, so this command starts no moves. Set spec.balancing.mode of "
-           "the KafkaCluster to OnScale or Continuous, and follow the progress with 'kubectl penstock "
-           "rebalance'.";
+    return fmt::format(
+        "The operator manages this cluster, so this command starts no moves. Set spec.balancing.mode of the "
+        "KafkaCluster to {}, and follow the progress with 'kubectl penstock rebalance'.",
+        modes);
   }
-  const std::string mode = kube::text_at(cluster, "/status/balancing/mode");
   const std::string start =
       fmt::format("The operator manages KafkaCluster {}, so this command starts no moves.",
                   kube::read_meta(cluster).key());
-  if (mode == "Continuous") return start + " Its balancing mode is Continuous, so the operator starts them.";
-  return fmt::format("{} To let the operator start them, set spec.balancing.mode to {}.", start,
-                     mode == "OnScale" ? "Continuous" : "OnScale or Continuous");
+  if (mode != "Continuous")
+    return fmt::format("{} To let the operator start them, set spec.balancing.mode to {}.", start, modes);
+  return start + " Its balancing mode is Continuous, so the operator starts them" +
+         (balances_traffic ? " once the uneven traffic has lasted." : ".");
 }
 
 Task<RebalanceOutcome> follow_operator(aio::Reactor& reactor, kube::KubeClient& client,

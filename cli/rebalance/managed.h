@@ -21,7 +21,8 @@ aio::Task<base::Result<bool>> is_managed_by_operator(kafka::AdminClient& client,
 aio::Task<base::Result<kube::Json>> find_cluster_by_id(kube::KubeClient& client, std::string ns,
                                                        std::string cluster_id);
 
-// Returns the settings with which the operator balances this KafkaCluster, or would once it is enabled.
+// Returns the settings with which the operator balances this KafkaCluster, or would once it is enabled. They
+// include traffic balancing, unless the operator is at work in a mode that lacks it.
 reconcile::BalanceRequest operator_balance_request(const kube::Json& cluster);
 
 // Returns status.balancing. A spec that the operator has yet to reconcile counts as waiting.
@@ -31,7 +32,7 @@ diagnosis::BalancingStatus operator_balancing_status(const kube::Json& cluster);
 bool is_scaling(const kube::Json& cluster);
 
 // Says how to make the operator start the previewed moves. `cluster` is null if it could not be read.
-std::string operator_balancing_advice(const kube::Json& cluster);
+std::string operator_balancing_advice(const kube::Json& cluster, bool balances_traffic = false);
 
 // Shows the operator's progress until it has finished.
 aio::Task<RebalanceOutcome> follow_operator(aio::Reactor& reactor, kube::KubeClient& client,

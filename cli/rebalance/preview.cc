@@ -39,13 +39,23 @@ std::string before_and_after(const std::string& before, const std::string& after
 }
 
 std::string broker_loads_text(const reconcile::BalancePreview& preview) {
-  Columns table({"BROKER", "RACK", "STATE", "REPLICAS", "PREFERRED-LEADERS", "SIZE"});
+  const bool has_traffic = preview.snapshot.traffic == planner::TrafficState::kKnown;
+  std::vector<std::string> header = {"BROKER", "RACK", "STATE", "REPLICAS", "PREFERRED-LEADERS", "SIZE"};
+  if (has_traffic) header.emplace_back("TRAFFIC");
+  Columns table(std::move(header));
   for (const planner::BrokerLoad& load : preview.plan.brokers) {
     const planner::Broker broker = previewed_broker(preview.snapshot, load.id);
-    table.add({std::to_string(load.id), broker.rack, previewed_state(broker),
-               before_and_after(std::to_string(load.replicas_before), std::to_string(load.replicas_after)),
-               before_and_after(std::to_string(load.leaders_before), std::to_string(load.leaders_after)),
-               before_and_after(size_text(load.bytes_before), size_text(load.bytes_after))});
+    std::vector<std::string> row = {
+        std::to_string(load.id),
+        broker.rack,
+        previewed_state(broker),
+        before_and_after(std::to_string(load.replicas_before), std::to_string(load.replicas_after)),
+        before_and_after(std::to_string(load.leaders_before), std::to_string(load.leaders_after)),
+        before_and_after(size_text(load.bytes_before), size_text(load.bytes_after))};
+    if (has_traffic)
+      row.push_back(
+          before_and_after(size_text(load.traffic_before) + "/s", size_text(load.traffic_after) + "/s"));
+    table.add(std::move(row));
   }
   return table.text();
 }
@@ -128,6 +138,8 @@ nlohmann::json preview_json(const reconcile::BalancePreview& preview, std::int64
         {"replicas", load.replicas_before}, {"leaders", load.leaders_before}, {"bytes", load.bytes_before}};
     row["after"] = {
         {"replicas", load.replicas_after}, {"leaders", load.leaders_after}, {"bytes", load.bytes_after}};
+    row["before"]["traffic"] = load.traffic_before ? nlohmann::json(*load.traffic_before) : nlohmann::json();
+    row["after"]["traffic"] = load.traffic_after ? nlohmann::json(*load.traffic_after) : nlohmann::json();
   }
   for (const planner::Move& move : plan.moves) {
     json["moves"].push_back({{"topic", move.topic},

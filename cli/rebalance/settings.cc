@@ -26,6 +26,7 @@ constexpr struct {
     {"exclude", "set spec.balancing.excludedTopics"},
     {"repair-racks", "set spec.balancing.mode to Continuous"},
     {"balance-disks", "set spec.balancing.mode to Continuous"},
+    {"ignore-traffic", "set spec.balancing.mode to OnScale"},
     {"disk-limit", "raise spec.storage.size"},
 };
 
@@ -63,6 +64,8 @@ base::Result<reconcile::BalanceRequest> read_balance_request(const Options& opti
   request.leaving.insert(drained.begin(), drained.end());
   request.goals.repair_racks = options.has("repair-racks");
   request.goals.relieve_disks = request.goals.balance_bytes = options.has("balance-disks");
+  request.ignores_traffic = options.has("ignore-traffic");
+  request.goals.balance_traffic = !request.ignores_traffic;
   TRY_ASSIGN(const auto limit, options.number("disk-limit", 1, 100));
   if (limit) {
     request.goals.disk_limit_percent = static_cast<int>(*limit);

@@ -69,6 +69,15 @@ TEST(PlanMoves, OnlyAChangeOfTheModeRebalancesAnUnevenCluster) {
   EXPECT_EQ(copies_in(plan_of(live_cluster(4, "OnScale"), cluster_manifest(4, "Off"))), 0);
 }
 
+TEST(PlanMoves, ContinuousPredictsTheTrafficOfTheBusiestBroker) {
+  LiveCluster live = live_cluster(3, "OnScale");
+  live.kafka->traffic = {.state = planner::TrafficState::kKnown, .brokers = {0, 1, 2}};
+  for (const std::int32_t index : {0, 3})
+    live.kafka->traffic.topics["orders"][index].leader_bytes_out = 10 << 20;
+  const std::string text = plan_text(plan_of(live, cluster_manifest(3, "Continuous")));
+  EXPECT_TRUE(text.contains("the traffic of the busiest broker goes from 20.0 MiB/s to 10.0 MiB/s")) << text;
+}
+
 TEST(PlanMoves, ExcludedTopicsMoveOnlyForAScaleDown) {
   for (const auto& [replicas, copies] : {std::pair(4, 0), std::pair(2, 8)}) {
     Json after = cluster_manifest(replicas, "OnScale");

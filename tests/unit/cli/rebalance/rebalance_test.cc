@@ -39,6 +39,12 @@ TEST(RebalanceOptions, BecomeTheEnginesRequest) {
   EXPECT_EQ(settings_of({"--yes", "--timeout", "5"})->operator_conflict, "");
 }
 
+TEST(RebalanceOptions, BalanceTrafficUnlessItIsIgnored) {
+  EXPECT_TRUE(settings_of({})->request.goals.balance_traffic);
+  const auto settings = settings_of({"--ignore-traffic"});
+  EXPECT_TRUE(settings->request.ignores_traffic && !settings->request.goals.balance_traffic);
+}
+
 TEST(RebalanceOptions, ErrorsNameTheOption) {
   const std::pair<std::string, std::string> cases[] = {
       {"--throttle", "50MB"}, {"--throttle", "50m"},   {"--throttle", "1e30"}, {"--max-moves", "0"},
@@ -137,8 +143,19 @@ TEST(RebalancePreview, ShowsEachBrokerBeforeAndAfter) {
 Estimated time: about 2s at 50.0 MiB/s per broker.
 )");
   const json plan = preview_json(preview, 50 * kMiB);
-  EXPECT_EQ(plan["brokers"][1]["after"], json({{"replicas", 1}, {"leaders", 1}, {"bytes", 100 * kMiB}}));
+  EXPECT_EQ(plan["brokers"][1]["after"],
+            json({{"replicas", 1}, {"leaders", 1}, {"bytes", 100 * kMiB}, {"traffic", nullptr}}));
   EXPECT_EQ(plan["moves"][0]["after"], json::array({2}));
+}
+
+TEST(RebalancePreview, ShowsTrafficIfItIsKnown) {
+  auto preview = preview_with(planner::BrokerState::kActive, planner::BrokerState::kActive);
+  preview.snapshot.traffic = planner::TrafficState::kKnown;
+  for (planner::Partition& one : preview.snapshot.topics[0].partitions) one.traffic.bytes_in = 5 * kMiB;
+  preview.plan = planner::plan(preview.snapshot, planner::Options::continuous());
+  const std::string text = preview_text(preview, 50 * kMiB);
+  EXPECT_TRUE(text.contains("  TRAFFIC\n") && text.contains("  10.0 MiB/s -> 5.0 MiB/s\n")) << text;
+  EXPECT_EQ(preview_json(preview, 50 * kMiB)["brokers"][1]["after"]["traffic"], 5 * kMiB);
 }
 
 TEST(RebalancePreview, SaysWhyABrokerCannotBeDrained) {
@@ -163,6 +180,19 @@ TEST(ManagedRebalance, WaitsForTheOperatorToSeeAChange) {
   EXPECT_TRUE(operator_balancing_advice(cluster).ends_with("set spec.balancing.mode to Continuous."));
   cluster["metadata"]["generation"] = 3;
   EXPECT_EQ(operator_balancing_status(cluster).reason, "NotReconciled");
+}
+
+TEST(ManagedRebalance, PreviewsTrafficMovesAndNamesTheModeThatMakesThem) {
+  json off = cluster_with_status(R"({"mode": "Off", "state": "Off"})");
+  off["apiVersion"] = "penstock.dev/v1alpha1";
+  off["kind"] = "KafkaCluster";
+  off["spec"] = {{"replicas", 3}, {"storage", {{"size", "1Gi"}}}};
+  EXPECT_TRUE(operator_balance_request(json()).goals.balance_traffic);
+  EXPECT_TRUE(operator_balance_request(off).goals.balance_traffic);
+  EXPECT_TRUE(operator_balancing_advice(off, true).ends_with("set spec.balancing.mode to Continuous."));
+  json scaling = off;
+  scaling["status"]["balancing"] = {{"mode", "OnScale"}, {"state", "Rebalancing"}};
+  EXPECT_FALSE(operator_balance_request(scaling).goals.balance_traffic);
 }
 
 TEST(BalancingInStatus, ShowsWhatRemainsAndWhyItWaits) {

@@ -142,7 +142,8 @@ Result<int> run_produce(const Options& options) {
   const Result<> read = input->send_all(*sender, outcomes);
   if (!read) fmt::print(stderr, "ERROR {}\n", read.error().what());
   const Result<> sent = sender->flush();
-  if (!sent) fmt::print(stderr, "ERROR {}\n", sent.error().what());
+  if (!sent)
+    fmt::print(stderr, "ERROR Stopped without sending the rest of the input: {}\n", sent.error().what());
   if ((!read || !sent) && input->is_json())
     fmt::print(stderr, "ERROR Records written before the command stopped: {}\n", outcomes.written_count());
   if (outcomes.failed_count() > 0)

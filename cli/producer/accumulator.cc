@@ -17,6 +17,8 @@ constexpr std::int64_t kRecordOverheadBytesMax = 32;
 constexpr std::int64_t kHeaderOverheadBytesMax = 10;
 // The estimate of the compression ratio improves by this much for each batch, and worsens at once.
 constexpr double kCompressionRatioStep = 0.005;
+// A broker recognizes a retry of only so many of a producer's last batches.
+constexpr std::int64_t kRememberedBatches = 5;
 constexpr auto kEmptyBatchBytes = static_cast<std::int64_t>(kafka::kBatchHeaderBytes);
 
 std::int64_t encoded_bytes_max(const OutgoingRecord& record) {
@@ -37,6 +39,8 @@ void Accumulator::set_leaders(const std::vector<std::int32_t>& leaders) {
     queues_.resize(leaders.size());
     needs_producer_id_ = options_.is_idempotent;
   }
+  partition_count_ = static_cast<std::int32_t>(leaders.size());
+  if (sticky_ >= partition_count_) sticky_ = -1;
   by_leader_.clear();
   for (std::size_t i = 0; i < queues_.size(); ++i) {
     queues_[i].leader = i < leaders.size() ? leaders[i] : -1;
@@ -70,7 +74,8 @@ std::int32_t Accumulator::choose_partition() {
   const auto weight = [&](const Queue& queue) { return queue.leader < 0 ? 0 : longest + 1 - length(queue); };
   std::uint64_t total = 0;
   for (const Queue& queue : queues_) total += weight(queue);
-  if (total == 0) return static_cast<std::int32_t>(random_.below(queues_.size()));
+  if (total == 0)
+    return static_cast<std::int32_t>(random_.below(static_cast<std::uint64_t>(partition_count_)));
   std::uint64_t left = random_.below(total);
   std::int32_t partition = 0;
   while (left >= weight(queues_[partition])) left -= weight(queues_[partition++]);
@@ -126,11 +131,10 @@ Accumulator::Appended Accumulator::append(const OutgoingRecord& record, std::int
   const std::int64_t record_bytes = encoded_bytes_max(record);
   if (kEmptyBatchBytes + record_bytes > std::min(options_.request_bytes_max, options_.buffer_bytes))
     return Appended::kTooLarge;
-  const auto partition_count = static_cast<std::int32_t>(queues_.size());
   std::optional<std::int32_t> partition = record.partition;
-  if (partition && (*partition < 0 || *partition >= partition_count)) return Appended::kNoSuchPartition;
+  if (partition && (*partition < 0 || *partition >= partition_count_)) return Appended::kNoSuchPartition;
   if (!partition && record.key && !options_.ignores_keys)
-    partition = kafka::partition_for_key(*record.key, partition_count);
+    partition = kafka::partition_for_key(*record.key, partition_count_);
   ProducerBatch* reserved = reserve(partition ? *partition : sticky_partition(), record_bytes, now);
   if (reserved == nullptr) return Appended::kBufferFull;
   ProducerBatch& batch = *reserved;
@@ -146,12 +150,16 @@ Accumulator::Appended Accumulator::append(const OutgoingRecord& record, std::int
 
 ProducerBatch* Accumulator::next_to_send(const Queue& queue) const {
   const bool lacks_id = options_.is_idempotent && queue.producer_id == kafka::kNoProducerId;
-  const std::int64_t in_flight_max =
-      options_.is_idempotent && !queue.is_known_to_broker ? 1 : options_.in_flight_max;
+  const bool is_serial = options_.is_idempotent ? !queue.is_known_to_broker : options_.keeps_order;
   if (lacks_id || queue.is_recovering ||
-      queue.in_flight >= std::min(in_flight_max, std::ssize(queue.batches)))
+      queue.in_flight >= std::min(is_serial ? 1 : options_.in_flight_max, std::ssize(queue.batches)))
     return nullptr;
-  return queue.batches[queue.in_flight].get();
+  ProducerBatch* next = queue.batches[queue.in_flight].get();
+  // A new leader may acknowledge later batches while the oldest one waits for the former leader.
+  const std::int64_t oldest = queue.batches.front()->send_number;
+  const bool hides_oldest =
+      next->send_number == 0 && oldest > 0 && queue.sent_count + 1 - oldest >= kRememberedBatches;
+  return options_.is_idempotent && hides_oldest ? nullptr : next;
 }
 
 base::MonoTime Accumulator::due(std::int32_t broker) const {
@@ -207,7 +215,7 @@ std::vector<ProducerBatch*> Accumulator::drain(std::int32_t broker, base::MonoTi
     request_bytes += std::ssize(*batch->bytes);
     if (!drained.empty() && request_bytes > options_.request_bytes_max) break;
     assign_sequence(queue, *batch);
-    ++batch->attempts;
+    if (batch->attempts++ == 0) batch->send_number = ++queue.sent_count;
     ++queue.in_flight;
     drained.push_back(batch);
   }
@@ -301,6 +309,8 @@ void Accumulator::recover(Queue& queue) {
 void Accumulator::expire(base::MonoTime now) {
   for (Queue& queue : queues_) {
     if (queue.in_flight > 0) continue;
+    while (!queue.batches.empty() && queue.batches.front()->partition >= partition_count_)
+      finish(queue, *queue.batches.front(), ErrorCode::kUnknownTopicOrPartition);
     while (!queue.batches.empty() && now - queue.batches.front()->created_at >= options_.delivery_timeout)
       finish(queue, *queue.batches.front(), ErrorCode::kRequestTimedOut);
     recover(queue);

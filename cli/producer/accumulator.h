@@ -46,6 +46,7 @@ struct BatchingOptions {
   kafka::Compression compression = kafka::Compression::kNone;
   std::optional<int> compression_level{};
   bool is_idempotent = true;
+  bool keeps_order = false;  // Without idempotence, a partition has one batch in flight.
   bool ignores_keys = false;
   bool is_adaptive = true;  // Records without a key prefer partitions with short queues.
 };
@@ -81,6 +82,7 @@ struct ProducerBatch {
   base::MonoTime created_at{};
   std::int64_t reserved_bytes = 0;
   std::int64_t attempts = 0;
+  std::int64_t send_number = 0;  // This counts the batches of its partition, and is 0 until it is sent.
   bool has_sequence = false;
 
   kafka::RecordsRef records() const { return {.bytes = *bytes, .owner = bytes}; }
@@ -92,8 +94,9 @@ class Accumulator {
   using OnDone = std::function<void(const ProducerBatch& batch, kafka::ErrorCode error)>;
   Accumulator(BatchingOptions options, base::Random& random, OnDone on_done);
 
-  // Sets the leader of each partition, or -1 for none. Partitions are never removed.
+  // Sets the leader of each partition, or -1 for none. A recreated topic may have fewer.
   void set_leaders(const std::vector<std::int32_t>& leaders);
+  std::int32_t partition_count() const { return partition_count_; }
   // Returns whether a partition with batches has no leader.
   bool needs_leader() const;
   bool needs_producer_id() const { return needs_producer_id_; }
@@ -112,7 +115,7 @@ class Accumulator {
   std::vector<ProducerBatch*> drain(std::int32_t broker, base::MonoTime now);
   // Pass NETWORK_EXCEPTION if there was no response.
   void complete(ProducerBatch& batch, kafka::ErrorCode error, base::MonoTime now);
-  // Fails the batches that are older than delivery_timeout and not in flight.
+  // Fails the batches that are not in flight, and older than delivery_timeout or of a removed partition.
   void expire(base::MonoTime now);
   // Returns the records whose outcome has not been reported.
   std::vector<RecordStamp> pending() const;
@@ -129,6 +132,7 @@ class Accumulator {
     kafka::ProducerId producer_id = kafka::kNoProducerId;
     kafka::ProducerEpoch epoch = kafka::kNoProducerEpoch;
     std::int32_t next_sequence = 0;
+    std::int64_t sent_count = 0;
   };
   struct Led {
     std::vector<std::int32_t> partitions;
@@ -152,6 +156,7 @@ class Accumulator {
   base::Random& random_;
   const OnDone on_done_;
   std::deque<Queue> queues_;
+  std::int32_t partition_count_ = 0;
   std::map<std::int32_t, Led> by_leader_;
   std::int64_t reserved_bytes_ = 0;
   std::int32_t sticky_ = -1;

@@ -61,8 +61,13 @@ base::Result<> read_producer_settings(const base::Properties& properties, Sender
   batching.retries_max = number("retries", batching.retries_max);
   batching.linger = time("linger.ms", 5);
   batching.retry_backoff = std::max(time("retry.backoff.ms", 100), base::milliseconds(1));
-  batching.delivery_timeout = std::max<base::Duration>(time("delivery.timeout.ms", 120'000),
-                                                       batching.linger + options.request_timeout);
+  batching.delivery_timeout =
+      std::max<base::Duration>(base::seconds(120), batching.linger + options.request_timeout);
+  if (const std::int64_t ms = number("delivery.timeout.ms", 0); ms > 0) {
+    batching.delivery_timeout = base::saturating_ms(ms);
+    options.request_timeout = std::min(options.request_timeout, base::saturating_ms(ms));
+    if (!options.buffer_wait_max) options.block_max = std::min(options.block_max, base::saturating_ms(ms));
+  }
   const std::string codec = cli::property_or(properties, "compression.type", "none");
   TRY_ASSIGN(batching.compression, kafka::parse_compression(codec));
   if (const auto level = cli::integer_property(properties, fmt::format("compression.{}.level", codec)))
@@ -145,7 +150,8 @@ aio::Task<base::Result<>> BatchSender::run() {
     co_await send_all();
     std::vector<RecordStamp> pending = accumulator_.pending();
     if (const auto& waiting = feeder_.waiting()) pending.push_back(waiting->stamp());
-    if (!pending.empty()) parts_.source.on_failed(pending, fatal_ ? kProducerStopped : kSendInterrupted);
+    if (!pending.empty())
+      parts_.source.on_failed(pending, fatal_ ? fatal_->what() : std::string(kSendInterrupted));
     parts_.source.stop();
   }
   base::Result<> result;
@@ -180,7 +186,7 @@ aio::Task<> BatchSender::send_all() {
     if (now() >= tick_at) {
       tick_at = now() + kProducerTick;
       accumulator_.expire(now());
-      if (accumulator_.needs_leader()) metadata_stale_at_ = {};
+      if (accumulator_.needs_leader() || feeder_.needs_metadata()) metadata_stale_at_ = {};
     }
     const base::MonoTime append_at = feeder_.feed(now(), parts_.reactor.wall_ms());
     if (feeder_.has_ended()) {
@@ -268,6 +274,8 @@ void BatchSender::take_metadata(const view::Cluster& cluster) {
     }
     return;
   }
+  // Only a recreated topic loses partitions, so this broker's metadata is outdated.
+  if (topic->id == topic_id_ && std::ssize(topic->partitions) < accumulator_.partition_count()) return;
   std::vector<std::int32_t> leaders;
   for (const view::Partition& partition : topic->partitions) {
     const view::Broker* leader = cluster.broker(partition.leader.value_or(-1));
@@ -276,6 +284,7 @@ void BatchSender::take_metadata(const view::Cluster& cluster) {
       brokers_[leader->id].endpoint = {leader->host, static_cast<std::uint16_t>(leader->port)};
   }
   accumulator_.set_leaders(leaders);
+  feeder_.note_metadata(now());
   topic_id_ = topic->id;
   has_topic_ = true;
   metadata_stale_at_ = now() + parts_.options.metadata_age_max;

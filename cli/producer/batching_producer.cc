@@ -17,7 +17,7 @@ namespace {
 
 // Large batches cost the least, and cover a long round trip. The stride is that of Java's defaults.
 constexpr BatchingOptions kConsoleBatching = {
-    .batch_bytes = 512 << 10, .reserved_bytes_min = 512, .stride_bytes = 16 << 10};
+    .batch_bytes = 512 << 10, .reserved_bytes_min = 512, .stride_bytes = 16 << 10, .keeps_order = true};
 constexpr std::size_t kQueuedChunksMax = 8;
 
 class BatchingProducer final : public RecordProducer, private RecordSource {
@@ -97,7 +97,7 @@ void BatchingProducer::run_sender() {
 }
 
 void BatchingProducer::fail_unsent(RecordChunk& records) {
-  const std::string_view reason = result_ && !*result_ ? kProducerStopped : kSendInterrupted;
+  const std::string reason = result_ && !*result_ ? result_->error().what() : std::string(kSendInterrupted);
   while (const auto record = records.take()) outcomes_.report_failure(record->stamp(), reason);
 }
 

@@ -92,7 +92,8 @@ void RdKafkaProducer::on_delivery(rd_kafka_t*, const rd_kafka_message_t* message
       message->err == RD_KAFKA_RESP_ERR__PURGE_QUEUE || message->err == RD_KAFKA_RESP_ERR__PURGE_INFLIGHT;
   // librdkafka also purges its records after a fatal error, which it reports separately.
   std::string_view reason = rd_kafka_err2str(message->err);
-  if (is_stopped) reason = is_interrupted() ? kSendInterrupted : kProducerStopped;
+  if (is_stopped)
+    reason = is_interrupted() ? kSendInterrupted : "the producer has stopped because of the error above";
   if (message->err == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION) reason = kNoSuchPartition;
   outcomes.report_failure(std::bit_cast<std::intptr_t>(message->_private),
                           size(message->key, message->key_len), size(message->payload, message->len), reason);

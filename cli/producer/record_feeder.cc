@@ -29,6 +29,8 @@ base::MonoTime RecordFeeder::feed(base::MonoTime now, std::int64_t wall_ms) {
 }
 
 bool RecordFeeder::place(const OutgoingRecord& record, base::MonoTime now, std::int64_t wall_ms) {
+  // Only metadata that is newer than the record proves that its partition is missing.
+  constexpr base::Duration kMetadataWaitMax = base::seconds(10);
   const auto fail = [&](std::string_view reason) { source_.on_failed(std::array{record.stamp()}, reason); };
   switch (accumulator_.append(record, wall_ms, now)) {
     case Accumulator::Appended::kYes:
@@ -37,6 +39,11 @@ bool RecordFeeder::place(const OutgoingRecord& record, base::MonoTime now, std::
       fail("the record is larger than max.request.size or buffer.memory");
       break;
     case Accumulator::Appended::kNoSuchPartition:
+      // A partition is looked up once in that time, so that many such records fail quickly.
+      if (now - missing_at_ >= kMetadataWaitMax) {
+        if (metadata_at_ <= waiting_since_ && now - waiting_since_ < kMetadataWaitMax) return false;
+        missing_at_ = now;
+      }
       fail(kNoSuchPartition);
       break;
     case Accumulator::Appended::kBufferFull:

@@ -18,8 +18,12 @@ class RecordFeeder {
   // Returns when it has more to do, or MonoTime::max() if only an event can change that.
   base::MonoTime feed(base::MonoTime now, std::int64_t wall_ms);
 
+  // Returns whether a record waits for a partition that the topic may have gained.
+  bool needs_metadata() const { return waiting_ && waiting_->partition >= accumulator_.partition_count(); }
+  void note_metadata(base::MonoTime now) { metadata_at_ = now; }
+
   bool has_ended() const { return has_ended_; }
-  // Returns the record that has left the source, and waits for buffer space.
+  // Returns the record that has left the source, and waits for buffer space or for its partition.
   const std::optional<OutgoingRecord>& waiting() const { return waiting_; }
 
  private:
@@ -31,6 +35,8 @@ class RecordFeeder {
   const std::optional<base::milliseconds> wait_max_;
   std::optional<OutgoingRecord> waiting_;
   base::MonoTime waiting_since_{};
+  base::MonoTime metadata_at_{};
+  base::MonoTime missing_at_{};  // A lookup then found that a partition is missing.
   bool has_ended_ = false;
 };
 

@@ -18,7 +18,6 @@ inline constexpr base::milliseconds kInterruptedWait{3000};
 inline constexpr std::string_view kNoSuchPartition =
     "the topic has too few partitions for this record's partition";
 inline constexpr std::string_view kSendInterrupted = "interrupted before a broker acknowledged the record";
-inline constexpr std::string_view kProducerStopped = "the producer has stopped because of an error";
 
 class RecordSource {
  public:

@@ -135,6 +135,16 @@ class CopyRecordsTest(unittest.TestCase):
             self.assertEqual(producer.wait(60), 1)
             self.assertIn("Records written before the command stopped: 1", producer.stderr.read())
 
+    def test_a_running_copy_finds_new_partitions(self):
+        create_topics(self.broker, ["grown"], 1)
+        command = [BIN / "penstock", "produce", "grown", "-i", "json", "--keep-partitions", "--bootstrap-server", self.broker.bootstrap]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as producer:
+            print('{"value": "old", "partition": 0}', file=producer.stdin, flush=True)
+            self.shell(f"penstock consume grown --from-beginning --max-messages 1 && kafka-topics --alter --topic grown --partitions {PARTITIONS}")
+            wait_until(lambda: self.read("grown"), 60, "all partitions are readable")
+            _, errors = producer.communicate('{"value": "new", "partition": 2}\n', timeout=60)
+        self.assertEqual((producer.returncode, [record["partition"] for record in self.read("grown")]), (0, [0, 2]), errors)
+
     def test_options_set_the_key_the_headers_and_the_partition(self):
         create_topics(self.broker, ["set"], PARTITIONS)
         self.shell("penstock produce set --key k -H 'a= 1=2' -H a= --partition 2", "v\n")

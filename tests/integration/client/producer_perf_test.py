@@ -83,6 +83,13 @@ class ProducerPerfTest(unittest.TestCase):
         self.assertEqual(missing.returncode, 1)
         self.assertIn("no metadata after 200 ms", missing.stderr)
 
+    def test_the_console_producer_keeps_the_order_of_split_batches_without_idempotence(self):
+        self.create("serial", "1", "--config", "max.message.bytes=50000")
+        run([BIN / "penstock", "produce", "serial", "--bootstrap-server", self.cluster.bootstrap, "--request-required-acks", "1"],
+            input_text="".join(f"{number:055}\n" for number in range(30000)))
+        wait_until(lambda: "offset 30000" in kcat(self.node, "-Q", "-t", "serial:0:-1").stdout, 60, "the records are readable")
+        self.assertEqual([int(line) for line in kcat(self.node, "-C", "-t", "serial", "-e").stdout.split()], list(range(30000)))
+
     def test_the_console_producer_loses_nothing_when_a_leader_is_killed(self):
         self.create("typed", "2:1:3")
         command = [BIN / "penstock", "produce", "typed", "--bootstrap-server", self.cluster.bootstrap, "--batch-size", "200"]

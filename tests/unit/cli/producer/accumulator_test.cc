@@ -206,6 +206,28 @@ TEST_F(AccumulatorTest, NoBatchCanOvertakeTheFirstOfItsPartition) {
   for (const int sequence : {1, 2}) EXPECT_EQ(state_of(one()), std::pair(0, sequence));
 }
 
+TEST_F(AccumulatorTest, TheBrokerStillRecognizesTheOldestBatchThatMayBeRetried) {
+  open({.batch_bytes = 0});
+  introduce();
+  append(6);
+  ProducerBatch& oldest = one();
+  for (int i = 0; i < 4; ++i) complete(one());
+  EXPECT_TRUE(drain().empty());
+  complete(oldest);
+  EXPECT_EQ(state_of(one()), std::pair(0, 6));
+}
+
+TEST_F(AccumulatorTest, ARecreatedTopicMayHaveFewerPartitions) {
+  open({}, {kBroker, kBroker, kBroker});
+  accumulator_->append({.partition = 2}, 0, now_);
+  accumulator_->set_leaders({kBroker});
+  accumulator_->expire(now_);
+  EXPECT_EQ(failed_, 1);
+  for (const char* key : {"a", "b", "c", "d", "e"}) append(1, 1, base::as_bytes(key));
+  accumulator_->flush();
+  EXPECT_EQ(one().stamps.size(), 5U);
+}
+
 TEST_F(AccumulatorTest, LargeBatchesOfManyPartitionsShareTheBuffer) {
   open({.batch_bytes = 1 << 19, .reserved_bytes_min = 1000, .buffer_bytes = 1 << 20},
        std::vector<std::int32_t>(500, kBroker));

@@ -84,8 +84,10 @@ struct ReplicationConfig : base::ConfigSection {
       {.one_of = {"", "RackAwareReplicaSelector", "org.apache.kafka.common.replica.RackAwareReplicaSelector",
                   "LeaderSelector", "org.apache.kafka.common.replica.LeaderSelector"}},
       base::Update::kReadOnly,
-      "Selects the replica that consumers fetch from: by default the one in the consumer's rack, or always "
-      "the leader with LeaderSelector."};
+      "Selects the replica that consumers fetch from. By default that is the one in the consumer's rack, "
+      "unless the client is known to stall when it fails. RackAwareReplicaSelector includes those clients, "
+      "and "
+      "LeaderSelector always selects the leader."};
   base::Key<std::int64_t> high_watermark_checkpoint_interval_ms{
       this,
       "replica.high.watermark.checkpoint.interval.ms",

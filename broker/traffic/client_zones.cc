@@ -71,27 +71,33 @@ std::shared_ptr<const Redirects> Redirects::update(std::shared_ptr<const Redirec
   return next->expiries_.empty() ? nullptr : next;
 }
 
-bool recovers_from_follower(std::string_view software_name, std::string_view software_version) {
+FollowerFailure follower_failure_of(std::string_view software_name, std::string_view software_version) {
+  using enum FollowerFailure;
+  // KafkaJS and aiokafka send no name.
+  if (software_name.empty()) return kStalls;
+  const auto recovers_from = [&software_version](SoftwareVersion first, FollowerFailure earlier) {
+    const SoftwareVersion version = software_version_of(software_version);
+    if (version == SoftwareVersion{}) return kUnknown;
+    return version >= first ? kRecovers : earlier;
+  };
   const kafka::ClientSoftware software = kafka::client_software_of(software_name, software_version);
   if (software == kafka::ClientSoftware::kJava) {
     // Confluent's builds have their own numbers, in which 7.4 is Kafka 3.4.
     const bool is_confluents = software_version.ends_with("-ccs") || software_version.ends_with("-ce");
-    return software_version_of(software_version) >=
-           (is_confluents ? SoftwareVersion{7, 4, 0} : SoftwareVersion{3, 3, 2});
+    return recovers_from(is_confluents ? SoftwareVersion{7, 4, 0} : SoftwareVersion{3, 3, 2}, kUnknown);
   }
   if (software == kafka::ClientSoftware::kLibrdkafka) {
-    // A binding sends "2.3.0-rdkafka-2.3.0", or a version that equals that of the library if it is
-    // Confluent's.
+    // A binding sends "2.3.0-rdkafka-2.3.0", or the version of the library if it is Confluent's.
     constexpr std::string_view kMarker = "rdkafka-";
     if (const std::size_t at = software_version.rfind(kMarker); at != std::string_view::npos) {
       software_version.remove_prefix(at + kMarker.size());
     } else if (software_name != "librdkafka" && !software_name.starts_with("confluent-kafka-")) {
-      return false;
+      return kUnknown;
     }
-    return software_version_of(software_version) >= SoftwareVersion{2, 1, 1};
+    return recovers_from({2, 1, 1}, kStalls);
   }
-  if (software_name == "kgo") return software_version_of(software_version) >= SoftwareVersion{1, 22, 0};
-  return software_name == "sarama" && software_version_of(software_version) >= SoftwareVersion{1, 62, 0};
+  if (software_name == "kgo") return recovers_from({1, 22, 0}, kStalls);
+  return software_name == "sarama" ? recovers_from({1, 62, 0}, kUnknown) : kUnknown;
 }
 
 void ClientZones::set(ZoneRanges ranges) {

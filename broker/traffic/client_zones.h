@@ -53,17 +53,18 @@ class Redirects {
   base::MonoTime first_expiry_ = base::MonoTime::max();
 };
 
+// This is what a client library is known to do when the follower that it reads from goes down.
+enum class FollowerFailure : std::uint8_t { kStalls, kUnknown, kRecovers };
+// The arguments are those of its ApiVersions request.
+FollowerFailure follower_failure_of(std::string_view software_name, std::string_view software_version);
+
 // Threads: it belongs to a connection.
 struct ClientPlace {
   std::string zone;  // It is derived from the address, and empty if that is unknown.
   std::uint64_t ranges_version = 0;
-  bool recovers_from_follower = false;
+  FollowerFailure follower_failure = FollowerFailure::kStalls;
   std::shared_ptr<const Redirects> redirects;
 };
-
-// Returns whether this client library is known to return to the leader when its follower fails. The arguments
-// are those of its ApiVersions request.
-bool recovers_from_follower(std::string_view software_name, std::string_view software_version);
 
 // Threads: any.
 class ClientZones {

@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "broker/storage/text_checksum.h"
+#include "kafka/restore_configs.h"
 
 namespace penstock::traffic {
 
@@ -88,15 +89,21 @@ void TopicUseTable::follow(const metadata::MetadataImage& image, kafka::NodeId s
   const auto is_here = [self](const auto& partition) { return partition && partition->has_replica(self); };
   for (const std::shared_ptr<const metadata::Topic>& topic : image.topics()) {
     const auto known = rows_.find(topic->id);
-    if (known != rows_.end() && known->second.topic == topic) continue;
+    // A mirror or a restore writes without Produce requests, so the use of its topic is unknown.
+    const bool is_observable =
+        !image.configs({metadata::ResourceType::kTopic, topic->name}).contains(kafka::kReadOnlyConfig);
+    if (known != rows_.end() && known->second.topic == topic && is_observable &&
+        known->second.observed_since_ms != kNever)
+      continue;
     const bool has_replica = std::ranges::any_of(topic->partitions, is_here);
     if (known == rows_.end() && !has_replica) continue;
     Row& row = rows_[topic->id];
     row.topic = topic;
     const std::uint64_t hash = assignment_hash_of(*topic);
-    if (hash == row.assignment_hash && has_replica == (row.observed_since_ms != kNever)) continue;
+    const bool is_observed = has_replica && is_observable;
+    if (hash == row.assignment_hash && is_observed == (row.observed_since_ms != kNever)) continue;
     row.assignment_hash = hash;
-    row.observed_since_ms = has_replica ? now_ms : kNever;
+    row.observed_since_ms = is_observed ? now_ms : kNever;
     has_news_ = true;
   }
 }

@@ -118,6 +118,7 @@ TopicUse use_of(const Topic& topic, const ClusterTraffic& traffic) {
     use.last_read_ms = std::max(use.last_read_ms, found->second.last_read_ms);
     if (const auto since = found->second.observed_since_ms) observed_since[broker] = *since;
   }
+  if (topic.is_internal) return use;  // Coordinators write without Produce requests.
   std::optional<std::int64_t> known_since_ms;
   for (const Partition& partition : topic.partitions) {
     for (const std::int32_t replica : partition.replicas) {

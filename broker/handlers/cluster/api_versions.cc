@@ -58,8 +58,8 @@ aio::Task<ApiVersionsResponse> handle_api_versions(RequestContext& context, ApiV
   }
   context.software = kafka::client_software_of(request.client_software_name, request.client_software_version);
   if (context.place != nullptr) {
-    context.place->recovers_from_follower =
-        traffic::recovers_from_follower(request.client_software_name, request.client_software_version);
+    context.place->follower_failure =
+        traffic::follower_failure_of(request.client_software_name, request.client_software_version);
   }
   response.error_code = kafka::to_wire(check_addressee(context, request));
   if (response.error_code != 0) co_return response;

@@ -24,8 +24,11 @@ std::string_view rack_of(const metadata::MetadataImage& image, std::int32_t brok
 FetchZone::FetchZone(RequestContext& context, const kafka::FetchRequest& request, std::int32_t replica_id)
     : context_(context) {
   const Services& services = context.services;
-  const bool is_located_by_address = context.place != nullptr && context.place->recovers_from_follower &&
-                                     services.client_zones->has_had_ranges();
+  using traffic::FollowerFailure;
+  const FollowerFailure failure =
+      context.place != nullptr ? context.place->follower_failure : FollowerFailure::kUnknown;
+  const bool is_located_by_address =
+      failure == FollowerFailure::kRecovers && services.client_zones->has_had_ranges();
   if (replica_id < 0 && request.rack_id.empty() && !is_located_by_address) return;
   const metadata::ImagePtr image = services.images->current();
   const std::string_view own_rack = rack_of(*image, services.node_id);
@@ -37,9 +40,9 @@ FetchZone::FetchZone(RequestContext& context, const kafka::FetchRequest& request
   }
   const std::string& zone = request.rack_id.empty() ? context.place->zone : request.rack_id;
   context.zone = kafka::traffic_zone_of(own_rack, zone);
-  if (context.api_version < kFirstFetchVersionWithRack ||
-      !services.replicas->config().allows_follower_reads())
-    return;
+  const auto& config = services.replicas->config();
+  if (context.api_version < kFirstFetchVersionWithRack || !config.allows_follower_reads()) return;
+  if (failure == FollowerFailure::kStalls && !config.is_rack_aware()) return;
   follows_zone_ = !zone.empty() && std::ranges::any_of(image->brokers(), [&zone](const auto& entry) {
     return entry.second->rack == zone;
   });

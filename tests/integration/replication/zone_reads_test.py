@@ -45,8 +45,7 @@ def command_of(client, bootstrap, topic):
         return [sys.executable, "-c", PYTHON_READER, bootstrap, topic]
     if client == "franz-go":
         return [built("reader", [ROOT / "tests/faults/clients/reader/main.go"], [GO, "build"]), bootstrap, topic]
-    rack = ["-X", "client.rack=z3"] if client == "kcat-with-rack" else []
-    return ["kcat", "-b", bootstrap, "-C", "-t", topic, "-q", "-u", "-f", "%p %o\\n", "-X", f"client.id={client}", *rack]
+    return ["kcat", "-b", bootstrap, "-C", "-t", topic, "-q", "-u", "-f", "%p %o\\n", "-X", "client.rack=z3"]
 
 
 class Reader:
@@ -118,10 +117,18 @@ class ZoneReadsTest(unittest.TestCase):
         row = client.call("Fetch", 11, Topics=wanted, RackId=rack)["Responses"][0]["Partitions"][0]
         return row["ErrorCode"], row["PreferredReadReplica"], bool(row["Records"])
 
-    def redirects(self, topic, rack="", software=("apache-kafka-java", "4.4.0")):
-        with Client(self.nodes[1].port) as client:
-            client.call("ApiVersions", 3, ClientSoftwareName=software[0], ClientSoftwareVersion=software[1])
+    def connect(self, node, software=("apache-kafka-java", "4.4.0")):
+        client = Client(self.nodes[node].port)
+        client.call("ApiVersions", 3, ClientSoftwareName=software[0], ClientSoftwareVersion=software[1])
+        return client
+
+    def redirects(self, topic, rack="", **options):
+        with self.connect(1, **options) as client:
             return self.fetch(client, topic, rack)[1]
+
+    @staticmethod
+    def has_old_kcat():
+        return tuple(map(int, re.search(r"librdkafka (\d+)\.(\d+)\.(\d+)", run(["kcat", "-V"]).stdout).groups())) < (2, 1, 1)
 
     def sent_bytes(self, zone):
         name = f'penstock_traffic_bytes_total{{peer="client",direction="out",zone="{zone}"}}'
@@ -136,7 +143,7 @@ class ZoneReadsTest(unittest.TestCase):
         self.write("counted", 4000, 1000)
         wait_until(lambda: self.redirects("counted") == 3, 60, "the follower has caught up")
         expected = {zone: self.sent_bytes(zone) for zone in ("same", "other")}
-        for client, stays in (("java", False), ("librdkafka", False), ("franz-go", False), ("kcat-with-rack", False), ("kcat", True)):
+        for client, stays in (("java", False), ("librdkafka", False), ("franz-go", False), ("kcat", self.has_old_kcat())):
             with self.subTest(client):
                 reader = Reader(self, client, "counted")
                 reader.wait_for(4000)
@@ -153,8 +160,9 @@ class ZoneReadsTest(unittest.TestCase):
         self.write("selected", 1)
         wait_until(lambda: (self.redirects("selected"), self.redirects("selected", "z2")) == (3, 2), 60, "client.rack wins")
         self.assertEqual([self.redirects("selected", rack) for rack in ("z1", "elsewhere")], [-1, -1])
-        self.assertEqual(self.redirects("selected", software=("apache-kafka-java", "3.3.1")), -1)
-        with Client(self.nodes[1].port) as client:
+        for software, replicas in ((("unheard-of", "1"), [-1, 2]), (("librdkafka", "2.0.2"), [-1, -1])):
+            self.assertEqual([self.redirects("selected", rack, software=software) for rack in ("", "z2")], replicas)
+        with self.connect(1) as client:
             self.assertEqual([self.fetch(client, "selected", "z3") for _ in range(2)], [(0, 3, False), (0, -1, True)])
         change = ("kafka-configs", "--alter", "--broker-defaults")
         refused = self.tool(*change, "--add-config", "penstock.client.zones=[10.0.0.0/33=a]", check=False)
@@ -169,7 +177,7 @@ class ZoneReadsTest(unittest.TestCase):
         self.reassign("moved", [1, 2], [2, 1])
 
         def responses():
-            with Client(self.nodes[3].port) as client:
+            with self.connect(3, ("unheard-of", "1")) as client:
                 return [self.fetch(client, "moved", rack)[:2] for rack in ("", "z3", "z3")]
         wait_until(lambda: responses() == [(NOT_LEADER, -1), (0, 1), (NOT_LEADER, -1)], 60, "the leader is named once")
 

@@ -21,7 +21,6 @@ await producer.send({topic: 'shop.orders', messages: [{value: order}]});
 console.log(`Produced ${order}`);
 await producer.disconnect();
 
-// With a rack, KafkaJS stalls when its follower goes down. Remove rackId if that is not acceptable.
 const rackId = process.env.KAFKA_CLIENT_RACK ?? '';
 const consumer = kafka.consumer({groupId: 'shop.node', maxWaitTimeInMs: 500, rackId});
 process.once('SIGTERM', () => consumer.disconnect());

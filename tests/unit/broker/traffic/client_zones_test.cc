@@ -45,20 +45,28 @@ TEST(Redirects, EachPartitionExpiresOnItsOwn) {
   EXPECT_EQ(Redirects::update(redirects, {}, start + base::seconds(19)), nullptr);
 }
 
-TEST(RecoversFromFollower, OnlyKnownVersionsDo) {
-  using Software = std::pair<const char*, const char*>;
-  for (const auto& [name, version] :
-       {Software("apache-kafka-java", "3.3.2"), Software("apache-kafka-java", "4.10.0-SNAPSHOT"),
-        Software("librdkafka", "2.1.1"), Software("confluent-kafka-python", "1.0.0-rdkafka-2.3.0"),
-        Software("kgo", "v1.22.5"), Software("sarama", "v1.62.0")})
-    EXPECT_TRUE(recovers_from_follower(name, version)) << name << " " << version;
-  for (const auto& [name, version] :
-       {Software("apache-kafka-java", "3.3.1"), Software("apache-kafka-java", "unknown"),
-        Software("apache-kafka-java", "7.2.1-ccs"), Software("librdkafka", "2.0.2"),
-        Software("confluent-kafka-python", "2.3.0-rdkafka-2.0.2"), Software("rdkafka-ruby", "3.0.0"),
-        Software("kgo", "v1.18.1"), Software("sarama", "dev"), Software("kafka-python", "3.0.13"),
-        Software("", "")})
-    EXPECT_FALSE(recovers_from_follower(name, version)) << name << " " << version;
+TEST(FollowerFailure, FollowsFromTheNameAndTheVersion) {
+  const auto expect = [](FollowerFailure failure,
+                         std::initializer_list<std::pair<const char*, const char*>> clients) {
+    for (const auto& [name, version] : clients)
+      EXPECT_EQ(follower_failure_of(name, version), failure) << name << " " << version;
+  };
+  expect(FollowerFailure::kRecovers, {{"apache-kafka-java", "3.3.2"},
+                                      {"apache-kafka-java", "4.10.0-SNAPSHOT"},
+                                      {"librdkafka", "2.1.1"},
+                                      {"confluent-kafka-python", "1.0.0-rdkafka-2.3.0"},
+                                      {"kgo", "v1.22.5"},
+                                      {"sarama", "v1.62.0"}});
+  expect(FollowerFailure::kUnknown, {{"apache-kafka-java", "3.3.1"},
+                                     {"apache-kafka-java", "7.2.1-ccs"},
+                                     {"rdkafka-ruby", "3.0.0"},
+                                     {"kgo", "unknown"},
+                                     {"sarama", "dev"},
+                                     {"kafka-python", "3.0.13"}});
+  expect(FollowerFailure::kStalls, {{"librdkafka", "2.0.2"},
+                                    {"confluent-kafka-python", "2.3.0-rdkafka-2.0.2"},
+                                    {"kgo", "v1.18.1"},
+                                    {"", ""}});
 }
 
 }  // namespace

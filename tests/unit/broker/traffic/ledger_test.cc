@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/metadata/image_builder.h"
+#include "kafka/restore_configs.h"
 
 namespace penstock::traffic::ledger_test {
 namespace {
@@ -125,6 +126,20 @@ TEST_F(LedgerTest, OnlyAReassignmentRestartsTheObservationOfATopic) {
   tick();
   EXPECT_EQ(use().observed_since_ms, TopicUseTable::kNever);
   EXPECT_EQ(use().last_write_ms, first_ms);
+}
+
+TEST_F(LedgerTest, TheUseOfAMirroredTopicIsUnknownUntilItsPromotion) {
+  tick();
+  for (const bool is_mirrored : {true, false}) {
+    EXPECT_TRUE(builder_.replay(
+        kafka::ConfigRecord{.resource_type = 2,
+                            .resource_name = "orders",
+                            .name = std::string(kafka::kReadOnlyConfig),
+                            .value = is_mirrored ? std::optional<std::string>("mirror") : std::nullopt}));
+    publish();
+    tick();
+    EXPECT_EQ(use().observed_since_ms, is_mirrored ? TopicUseTable::kNever : now_ms_);
+  }
 }
 
 TEST_F(LedgerTest, SteadyUseIsSavedRarelyAndAnOldFileProvesNoAbsenceOfUse) {

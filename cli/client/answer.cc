@@ -167,12 +167,13 @@ std::string status_command_line() {
   return fmt::format("'{} status{}'", program_name(), kubernetes_option_words);
 }
 
-Result<int> run_answer(const Options& options, std::string_view doing, const Answering& answering) {
+Result<int> run_answer(const Options& options, std::string_view doing, const Answering& answering,
+                       bool is_live) {
+  const bool watches = is_live || options.has("watch");
   TRY_ASSIGN(const Format format, format_of(options));
   TRY_ASSIGN(const auto timeout_s, options.number("timeout", 1, 86'400));
   TRY_ASSIGN(const auto interval_s, options.number("interval", 1, 86'400));
-  if (interval_s && !options.has("watch"))
-    return base::fail(Errc::kInvalidArgument, "--interval requires --watch");
+  if (interval_s && !watches) return base::fail(Errc::kInvalidArgument, "--interval requires --watch");
   TRY_ASSIGN(AdminOptions client, admin_options_of(options));
   // Unless the file of --command-config says it.
   if (client.call_timeout == AdminOptions().call_timeout) client.call_timeout = kTimeout;
@@ -186,8 +187,8 @@ Result<int> run_answer(const Options& options, std::string_view doing, const Ans
                 detour_address().value_or(join(client.bootstrap)),
                 client.call_timeout,
                 base::seconds(interval_s.value_or(2))};
-  return run_with_admin(std::move(client), [&run](kafka::AdminClient& admin, aio::Reactor& reactor) {
-    return run.options.has("watch") ? watch(admin, reactor, run) : once(admin, reactor, run);
+  return run_with_admin(std::move(client), [&run, watches](kafka::AdminClient& admin, aio::Reactor& reactor) {
+    return watches ? watch(admin, reactor, run) : once(admin, reactor, run);
   });
 }
 

@@ -48,8 +48,10 @@ struct Asked {
 
 using Answering = std::function<aio::Task<base::Result<Answer>>(Asked asked)>;
 // `doing` is what the progress says: "reading topics". Returns the exit status.
+// `is_live` has the effect of --watch.
 // ERRORS: of the options; what the cluster says is written to standard error.
-base::Result<int> run_answer(const Options& options, std::string_view doing, const Answering& answering);
+base::Result<int> run_answer(const Options& options, std::string_view doing, const Answering& answering,
+                             bool is_live = false);
 
 // Records the options by which the running command has selected its cluster. Call it before any thread
 // starts.

@@ -8,6 +8,7 @@
 #include "base/aio/sleep.h"
 #include "cli/client/answer.h"
 #include "cli/client/client_config.h"
+#include "cli/client/session.h"
 #include "cli/framework/columns.h"
 #include "cli/framework/config_table.h"
 #include "cli/framework/confirmation.h"
@@ -16,9 +17,13 @@
 #include "cli/kube/names.h"
 #include "cli/topics/record_deletion.h"
 #include "cli/topics/topic_admin.h"
+#include "cli/topics/topic_usage.h"
 #include "cli/view/json.h"
+#include "cli/view/top.h"
 #include "kafka/client/configs.h"
+#include "kafka/restore_configs.h"
 #include "operator/doctor/rules/cluster_state.h"
+#include "operator/resources/values/duration.h"
 
 namespace penstock::cli {
 
@@ -65,37 +70,118 @@ Answer answer_with_caveats(const view::Cluster& cluster) {
   return answer;
 }
 
-Task<Result<Answer>> list_topics_verb(Asked asked) {
-  const Names& patterns = asked.options.positional();
-  CO_TRY_ASSIGN(const view::Cluster cluster,
-                co_await view::read_cluster(asked.admin, whole_query({}, asked.patience)));
-  Answer answer = answer_with_caveats(cluster);
-  Columns table({"NAME", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE", "HEALTH"});
-  const bool only_unhealthy = asked.options.has("unhealthy");
-  bool has_any = false;
-  for (const view::Topic& topic : cluster.topics) {
-    const auto matches = [&](const std::string& pattern) {
-      return ::fnmatch(pattern.c_str(), topic.name.c_str(), 0) == 0;
-    };
-    const bool is_hidden = topic.is_internal && !asked.options.has("internal") && !only_unhealthy;
-    if (patterns.empty() ? is_hidden : std::ranges::none_of(patterns, matches)) continue;
-    if (only_unhealthy && !topic.is_restoring && topic.health() < view::Health::kUnknown) continue;
-    has_any = true;
-    if (asked.format != Format::kTable) answer.json["topics"].push_back(view::summary_of(topic));
-    table.add({topic.name, std::to_string(topic.partitions.size()),
-               std::to_string(topic.replication_factor()), number_text(topic.records()),
-               size_text(topic.bytes()),
-               fmt::format("{}{}", view::health_name(topic.health()),
-                           topic.is_restoring ? ", restore incomplete" : "")});
+struct TopicFilters {
+  std::optional<std::int64_t> unused_ms;
+  std::optional<kube::Credentials> unmanaged_in;
+};
+
+bool is_selected_by_name_and_health(const view::Topic& topic, const Options& options) {
+  const Names& patterns = options.positional();
+  const bool only_unhealthy = options.has("unhealthy");
+  const auto matches = [&](const std::string& pattern) {
+    return ::fnmatch(pattern.c_str(), topic.name.c_str(), 0) == 0;
+  };
+  const bool is_hidden = topic.is_internal && !options.has("internal") && !only_unhealthy;
+  if (patterns.empty() ? is_hidden : std::ranges::none_of(patterns, matches)) return false;
+  return !only_unhealthy || topic.is_restoring || topic.health() >= view::Health::kUnknown;
+}
+
+std::vector<std::string> topic_list_row(const view::Topic& topic) {
+  return {topic.name,
+          std::to_string(topic.partitions.size()),
+          std::to_string(topic.replication_factor()),
+          number_text(topic.records()),
+          size_text(topic.bytes()),
+          fmt::format("{}{}", view::health_name(topic.health()),
+                      topic.is_restoring ? ", restore incomplete" : "")};
+}
+
+// Topics of unknown use stay out of the table and out of "topics", from which scripts take what they delete.
+Task<> list_unused_topics(Asked asked, const view::Cluster& cluster, std::vector<const view::Topic*> topics,
+                          std::int64_t age_ms, Answer& answer) {
+  const view::ClusterTraffic traffic = co_await view::read_current_traffic(asked.admin, cluster);
+  for (const view::Gap& gap : traffic.gaps) view::add_gap(answer.gaps, gap);
+  const std::int64_t since_ms = time_before_reports(traffic, age_ms);
+  view::ConfigQuery owners{.keys = {std::string(kafka::kReadOnlyConfig)}, .patience = asked.patience};
+  Names unknown;
+  for (const view::Topic* topic : topics) {
+    const view::TopicUse::Verdict verdict = view::use_of(*topic, traffic).since(since_ms);
+    if (verdict == view::TopicUse::Verdict::kUnknown) unknown.push_back(topic->name);
+    if (verdict == view::TopicUse::Verdict::kUnused) owners.names.push_back(topic->name);
+  }
+  Columns table({"NAME", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE", "HEALTH", "LAST-WRITE", "LAST-READ"});
+  // A mirror or a restore writes without a client, and makes its topic read-only.
+  for (const view::Configs& configs : co_await view::read_configs(asked.admin, std::move(owners))) {
+    if (configs.error) unknown.push_back(configs.name);
+    if (configs.error || !configs.text(kafka::kReadOnlyConfig).empty()) continue;
+    const view::Topic& topic = *cluster.topic(configs.name);
+    const view::TopicUse use = view::use_of(topic, traffic);
+    add_use_json(use, answer.json["topics"].emplace_back(view::summary_of(topic)));
+    std::vector<std::string> row = topic_list_row(topic);
+    row.push_back(last_use_text(use.last_write_ms, use));
+    row.push_back(last_use_text(use.last_read_ms, use));
+    table.add(std::move(row));
   }
   answer.text = table.text();
-  if (!has_any && patterns.empty() && !only_unhealthy)
+  std::ranges::sort(unknown);
+  answer.json["unknownUse"] = unknown;
+  if (unknown.empty()) co_return;
+  add_hint(answer,
+           fmt::format("The use of {} is unknown: {}.\nA topic counts as unused only if all its replicas "
+                       "have observed the whole period, and you may read its configs.",
+                       counted(std::ssize(unknown), "topic"), diagnosis::some_of(unknown)));
+}
+
+Task<Result<Answer>> list_topics_verb(Asked asked, TopicFilters filters) {
+  CO_TRY_ASSIGN(const view::Cluster cluster,
+                co_await view::read_cluster(asked.admin, whole_query({}, asked.patience)));
+  // A KafkaTopic exists before the operator creates its topic, so the KafkaTopics are read second.
+  std::set<std::string> managed;
+  if (filters.unmanaged_in) {
+    CO_TRY_ASSIGN(managed, co_await read_managed_topics(asked, *filters.unmanaged_in, cluster.id));
+  }
+  const bool is_filtered = filters.unused_ms || filters.unmanaged_in;
+  std::vector<const view::Topic*> topics;
+  for (const view::Topic& topic : cluster.topics) {
+    // The brokers use internal topics without a client or a KafkaTopic.
+    if ((is_filtered && topic.is_internal) || managed.contains(topic.name)) continue;
+    if (is_selected_by_name_and_health(topic, asked.options)) topics.push_back(&topic);
+  }
+  Answer answer = answer_with_caveats(cluster);
+  if (filters.unused_ms) {
+    co_await list_unused_topics(asked, cluster, std::move(topics), *filters.unused_ms, answer);
+    co_return answer;
+  }
+  Columns table({"NAME", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE", "HEALTH"});
+  for (const view::Topic* topic : topics) {
+    if (asked.format != Format::kTable) answer.json["topics"].push_back(view::summary_of(*topic));
+    table.add(topic_list_row(*topic));
+  }
+  answer.text = table.text();
+  if (topics.empty() && asked.options.positional().empty() && !asked.options.has("unhealthy") && !is_filtered)
     add_hint(answer, fmt::format("No topics found that you are authorized to see. To create one, run {}.",
                                  command_line("topics create NAME")));
   co_return answer;
 }
 
-std::string topic_text(const view::Topic& topic, const view::Configs& configs) {
+Result<int> run_list_topics(const Options& options) {
+  TopicFilters filters;
+  if (const auto age = options.value("unused")) {
+    const auto age_ms = resources::parse_duration_ms(*age);
+    if (!age_ms || *age_ms <= 0)
+      return fail(Errc::kInvalidArgument,
+                  fmt::format("invalid value '{}' for --unused: expected an age such as 30d or 12h", *age));
+    filters.unused_ms = *age_ms;
+  }
+  if (options.has("unmanaged")) {
+    auto credentials = credentials_of(options);
+    if (!credentials) return fail(credentials.error().context("--unmanaged requires access to Kubernetes"));
+    filters.unmanaged_in = std::move(*credentials);
+  }
+  return run_answer(options, "reading topics", [&](Asked asked) { return list_topics_verb(asked, filters); });
+}
+
+std::string topic_text(const view::Topic& topic, const view::TopicUse& use, const view::Configs& configs) {
   std::string text = fmt::format("Topic {} ({}): {}, {}", topic.name, topic.id.to_string(),
                                  counted(std::ssize(topic.partitions), "partition"),
                                  counted(static_cast<std::int64_t>(topic.replication_factor()), "replica"));
@@ -104,6 +190,9 @@ std::string topic_text(const view::Topic& topic, const view::Configs& configs) {
     text +=
         "\nIts restore is incomplete, so it may lack records and rejects producers. If the restore has "
         "failed, repeat it.";
+  if (!topic.is_internal)
+    text += fmt::format("\nLast write: {}\nLast read: {}", last_use_text(use.last_write_ms, use),
+                        last_use_text(use.last_read_ms, use));
   Columns table({"PARTITION", "LEADER", "REPLICAS", "IN-SYNC", "START", "END", "SIZE", "HEALTH"});
   for (const view::Partition& one : topic.partitions) {
     std::string health(view::health_name(topic.health_of(one)));
@@ -122,12 +211,15 @@ Task<Result<Answer>> describe_topics(Asked asked) {
                 co_await read_named_topics(asked, whole_query(names, asked.patience)));
   const auto configs = co_await view::read_configs(
       asked.admin, {.names = names, .patience = asked.patience, .without_defaults = true});
+  const view::ClusterTraffic traffic = co_await view::read_current_traffic(asked.admin, cluster);
   Answer answer = answer_with_caveats(cluster);
   for (std::size_t i = 0; i < names.size(); ++i) {
     const view::Topic& topic = *cluster.topic(names[i]);
     if (configs[i].error) view::add_gap(answer.gaps, {"configs", {}, *configs[i].error});
-    answer.text += (i == 0 ? "" : "\n") + topic_text(topic, configs[i]);
+    const view::TopicUse use = topic.is_internal ? view::TopicUse() : view::use_of(topic, traffic);
+    answer.text += (i == 0 ? "" : "\n") + topic_text(topic, use, configs[i]);
     json one = view::json_of(topic);
+    add_use_json(use, one);
     one["configs"] = configs_json(configs[i]);
     answer.json["topics"].push_back(std::move(one));
   }
@@ -304,6 +396,8 @@ constexpr OptionSpec kListTopicsOptions[] = {
     {"internal", "", "Include internal topics."},
     {"unhealthy", "",
      "Show only topics that have offline or under-replicated partitions, or an incomplete restore."},
+    {"unused", "AGE", "Show only topics that no client has written or read for this long, such as 30d."},
+    {"unmanaged", "", "Show only topics that have no KafkaTopic."},
     PENSTOCK_SHOW_OPTIONS,
 };
 constexpr OptionSpec kShowTopicsOptions[] = {PENSTOCK_SHOW_OPTIONS};
@@ -342,10 +436,11 @@ constexpr Verb kTopicVerbs[] = {
     {"list", "[TOPIC...]", "List topics with their size and health.",
      "TOPIC may contain the wildcards * and ?. RECORDS is the end offset minus the start offset, summed over "
      "all\n"
-     "partitions. SIZE counts one replica of each partition.",
-     kListTopicsOptions,
-     [](const Options& options) { return run_answer(options, "reading topics", list_topics_verb); }},
-    {"describe", "TOPIC...", "Show a topic's partitions, replicas, offsets and configs.", "",
+     "partitions. SIZE counts one replica of each partition.\n\n"
+     "--unused and --unmanaged omit internal topics. Topics whose use is unknown are not listed as unused,\n"
+     "but on standard error, or under unknownUse in JSON.",
+     kListTopicsOptions, run_list_topics},
+    {"describe", "TOPIC...", "Show a topic's partitions, replicas, offsets, last use and configs.", "",
      kShowTopicsOptions,
      [](const Options& options) { return run_answer(options, "reading topics", describe_topics); }},
     {"create", "NAME...", "Create topics and wait until their partitions are online.",

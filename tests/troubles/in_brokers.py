@@ -173,3 +173,28 @@ class Replicas(Ward):
         self.wait_for_isr("orders", 1, 2)
         self.mend(self.expect("LeadersUneven", "broker 2"))
         wait_until(lambda: all(row["LeaderId"] == 2 for row in self.partitions("orders")), SECONDS, "it leads again")
+
+
+class Load(Ward):
+    def load_first_broker(self, assignment, busy_partitions):
+        self.start({1: COMBINED, 2: "broker"}, {"penstock.traffic.interval.ms": "2400"})
+        self.create("orders", assignment)
+        batch = records(1, 400_000)
+        self.keep_doing(lambda: [self.write("orders", index, batch) for index in busy_partitions])
+
+        def is_sustained():
+            reports = [ask(node, "DescribeLogDirs", 4, Topics=[], IncludeTraffic=True, IncludeTrafficHistory=True)["Traffic"]
+                       for node in self.nodes.values()]
+            return any(len(row["BytesInHistory"]) >= 6 for report in reports for topic in report["Topics"] for row in topic["Partitions"])
+        wait_until(is_sustained, SECONDS, "the traffic has lasted")
+        return self.expect("HotBroker", "broker 1")
+
+    def test_hot_broker(self):
+        finding = self.load_first_broker("1,1,2,2", (0, 1))
+        self.mend(finding, change=("rebalance", "rebalance --yes"))
+        self.assertEqual({row["LeaderId"] for row in self.partitions("orders")[:2]}, {1, 2})
+
+    def test_hot_broker_because_of_one_partition(self):
+        finding = self.load_first_broker("1,2", (0,))
+        self.assertIn("because of partition orders-0", finding["summary"])
+        self.assertRegex(self.mend(finding), r"(?m)^orders-0 +[1-9]")

@@ -63,9 +63,8 @@ class Disks(Ward):
         self.wait_for_isr("orders", 1, 3)
         self.expect("DiskFull", "broker 2", "PartitionsUnderReplicated")
 
-    @preloads
-    def test_slow_disk(self):
-        self.prepare(3, {"log.segment.bytes": str(MB)})
+    def start_with_slow_disk(self, overrides=None):
+        self.prepare(3, {"log.segment.bytes": str(MB), **(overrides or {})})
         slow = self.directory / "slow"
         self.nodes[2].environment = {"LD_PRELOAD": str(shim()), "FAULT_SHIM_SLOW": str(slow)}
         self.cluster.start()
@@ -81,7 +80,25 @@ class Disks(Ward):
                 client.ask(kafka_wire.fetch(0))
         for _ in range(3):
             self.keep_doing(read, 0)
+
+    @preloads
+    def test_slow_disk(self):
+        self.start_with_slow_disk()
         self.expect("DiskSlow", "broker 2")
+
+    @preloads
+    def test_client_dominates_a_slow_disk(self):
+        self.start_with_slow_disk({"penstock.traffic.interval.ms": "24000"})
+        self.create("flood", "2", f"segment.bytes={1000 * MB}")
+        client, batch = "--it's $(noisy)", records(1, 900_000)
+        self.keep_doing(lambda: self.write("flood", 0, batch, self.nodes[2], client))
+        wait_until(lambda: any(row["BytesIn"] > 2 * MB for row in ask(
+            self.nodes[2], "DescribeLogDirs", 4, Topics=[], IncludeTraffic=True)["Traffic"]["Clients"]), SECONDS, "its traffic is counted")
+        report = self.doctor()
+        self.expect("DiskSlow", "broker 2", "ClientDominates", report=report)
+        self.mend(next(one for one in report["findings"] if one["reason"] == "ClientDominates"))
+        wait_until(lambda: any(name.startswith("penstock_throttled_seconds") and client in name for name in metrics(self.nodes[2], "node")),
+                   SECONDS, "the quota throttles the client")
 
     def test_damaged_segment(self):
         self.start(1, {"log.segment.bytes": str(MB), "penstock.scrub.interval.ms": "1000"})

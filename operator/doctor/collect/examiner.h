@@ -42,6 +42,7 @@ struct Target {
   std::vector<diagnosis::Unseen> unseen{};  // What the caller could not look at.
   bool is_managed = false;                  // See Facts::is_managed.
   std::optional<diagnosis::UserLogin> user_login{};
+  bool is_balanced_continuously = false;  // See Facts::is_balanced_continuously.
 };
 
 class Examiner {

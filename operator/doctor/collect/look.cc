@@ -33,6 +33,7 @@ aio::Task<diagnosis::Facts> Look::take(Target target, const diagnosis::Facts& la
   facts_.user_login = std::move(target.user_login);
   facts_.is_address_guessed = target.is_address_guessed;
   facts_.is_managed = target.is_managed;
+  facts_.is_balanced_continuously = target.is_balanced_continuously;
   facts_.resource = std::move(target.resource);
   facts_.unseen = std::move(target.unseen);
   co_await reach(std::move(target.bootstrap));
@@ -42,6 +43,7 @@ aio::Task<diagnosis::Facts> Look::take(Target target, const diagnosis::Facts& la
     co_await list_topics();
     co_await ask_each(&Look::read_disks);
     sum_inflows();
+    sum_traffic();
     // Commits before the ends of the logs, which are then never behind them.
     if (!facts_.topics.empty()) co_await ask_each(&Look::read_groups);
     co_await ask_each(&Look::read_offsets);

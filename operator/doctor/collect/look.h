@@ -14,6 +14,7 @@
 #include "base/aio/gate.h"
 #include "kafka/client/connection.h"
 #include "kafka/groups/group_reader.h"
+#include "kafka/messages/describe_log_dirs_response.h"
 #include "operator/doctor/collect/examiner.h"
 
 namespace penstock::examination {
@@ -79,6 +80,9 @@ class Look {
   void sum_inflows();
   aio::Task<> read_offsets(std::int32_t id);
   diagnosis::PartitionFacts* partition(const std::string& topic, std::int32_t index);
+  // look_traffic.cc
+  void take_traffic(std::int32_t id, kafka::DescribeLogDirsResponse::BrokerTraffic report);
+  void sum_traffic();
   // look_groups.cc
   aio::Task<> read_groups(std::int32_t id);
   void take_offsets(const view::GroupReply<view::CommittedOffsets>& reply);
@@ -96,6 +100,7 @@ class Look {
   Link guide_;  // Who is asked about the cluster as a whole: one that reaches the controller, if any does.
   std::map<std::int32_t, Node> nodes_;
   std::vector<Link> links_;
+  view::ClusterTraffic traffic_;  // It has the partitions' histories until sum_traffic().
   bool is_over_ = false;
   bool has_all_coordinators_ = true;
   aio::Gate gate_;

@@ -107,8 +107,12 @@ aio::Task<> Look::list_moves() {
 aio::Task<> Look::read_disks(std::int32_t id) {
   // If the topics could not be listed, this asks only about the disks.
   const auto wanted = facts_.has_topics ? std::nullopt : std::optional(std::vector<view::TopicPartition>());
-  const auto answer = co_await ask(nodes_[id].link, view::log_dirs_request(wanted), "disk space");
+  kafka::DescribeLogDirsRequest request = view::log_dirs_request(wanted);
+  // The traffic report has a row for each topic, so the limit on topics applies to it too.
+  request.include_traffic = request.include_traffic_history = facts_.has_topics;
+  auto answer = co_await ask(nodes_[id].link, std::move(request), "disk space");
   if (!answer) co_return;
+  take_traffic(id, std::move(answer->traffic));
   for (const view::LogDir& dir : view::to_log_dirs(*answer).value_or(std::vector<view::LogDir>())) {
     DiskFacts disk{.path = dir.path,
                    .total_bytes = dir.total_bytes.value_or(-1),

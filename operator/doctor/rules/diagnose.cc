@@ -10,12 +10,12 @@ namespace {
 
 // Causes before what may come of them. Among troubles that are equally bad this is the order too.
 constexpr void (*kRules[])(Case&) = {
-    check_object_storage, check_disks,           check_logs,      check_certificates, check_limits,
-    check_clocks,         check_resources,       check_brokers,   check_bootstrap,    check_quorum,
-    check_moves,          check_limit_delays,    check_replicas,  check_min_isr,      check_acks,
-    check_topic_configs,  check_refusals,        check_quotas,    check_transactions, check_hot_partitions,
-    check_groups,         check_mirrors,         check_accounts,  check_balance,      check_rebalance,
-    check_replica_spread, check_fault_tolerance, repeat_operator,
+    check_object_storage, check_disks,          check_logs,        check_certificates,     check_limits,
+    check_clocks,         check_resources,      check_brokers,     check_bootstrap,        check_quorum,
+    check_moves,          check_limit_delays,   check_replicas,    check_min_isr,          check_acks,
+    check_topic_configs,  check_refusals,       check_quotas,      check_dominant_clients, check_transactions,
+    check_hot_partitions, check_groups,         check_mirrors,     check_accounts,         check_balance,
+    check_rebalance,      check_replica_spread, check_hot_brokers, check_fault_tolerance,  repeat_operator,
 };
 
 // A group's id may have 32 KiB.

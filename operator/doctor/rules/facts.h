@@ -9,9 +9,11 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "kafka/client/traffic.h"
 #include "kafka/groups/group.h"
 #include "operator/doctor/rules/account_metrics.h"
 #include "operator/doctor/rules/balancing_status.h"
@@ -97,6 +99,21 @@ struct DiskFacts {
   std::int64_t largest_partition_bytes = 0;  // Of that topic.
 };
 
+// The client with the most bytes in one direction on a broker. A quota applies to a user, so the client IDs
+// of an authenticated user count as one client.
+struct HeaviestClient {
+  static constexpr std::string_view kAnonymous = "User:ANONYMOUS";
+
+  std::string principal{};
+  std::string client_id{};  // This is the busiest one of an authenticated user.
+  double bytes_per_second = 0;
+  double total_bytes_per_second = 0;  // This covers all of the broker's clients.
+
+  bool is_anonymous() const { return principal == kAnonymous; }
+};
+HeaviestClient heaviest_client(const std::vector<view::ClientTraffic>& clients,
+                               double view::TrafficRates::* rate);
+
 struct BrokerFacts {
   bool is_fenced = false;           // Or not registered at all.
   Contact contact;                  // At the address that it advertises.
@@ -111,6 +128,8 @@ struct BrokerFacts {
   // These are the values of DescribeConfigs' config_source that need another command than a broker's own.
   enum ConfigSource : std::int8_t { kClusterDefault = 3, kStatic = 4 };
   std::map<std::string, std::int8_t> config_sources{};
+  HeaviestClient top_producer{};
+  HeaviestClient top_consumer{};
 };
 
 struct QuorumFacts {
@@ -266,6 +285,8 @@ struct ResourceFacts {
   std::string restore_message{};
   std::vector<Problem> failed_connectors{};  // The words are the cause of the first failure.
   std::map<std::string, Node> nodes{};
+  // This has the namespace and the name of each KafkaUser, by its principal.
+  std::map<std::string, std::pair<std::string, std::string>> users{};
 };
 
 // Commands that authenticate as a KafkaUser name the KafkaCluster instead of an address.
@@ -300,6 +321,9 @@ struct Facts {
   bool has_topics = false;  // The list of topics was read, although it may be empty.
   // Brokers have replicas of these topics, but did not list them. They are new, deleted, or hidden by ACLs.
   std::set<std::string> unlisted_topics{};
+  // It is empty unless every broker has counted its traffic for long enough.
+  std::map<view::TopicPartition, view::SustainedTraffic> sustained_traffic{};
+  bool is_balanced_continuously = false;  // This is the balancing mode, for a caller that has no `resource`.
 
   // Null when there is none.
   const BrokerFacts* broker(std::int32_t id) const;

@@ -33,7 +33,7 @@ struct Finding {
   std::vector<std::string> evidence{};
   std::vector<Remedy> remedies{};      // The best first.
   std::vector<std::size_t> causes{};   // Places of findings before this one.
-  std::optional<base::Limit> limit{};  // It is set if the finding is about a replication throttle.
+  std::optional<base::Limit> limit{};  // It is set if the finding is about a limit.
 };
 
 struct Unseen {

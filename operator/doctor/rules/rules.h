@@ -65,6 +65,8 @@ inline std::string partition_name(const PartitionName& name) {
 // Why a broker may serve nobody, or badly.
 void blame_broker(const Case& found, Finding& effect, std::int32_t broker);
 
+// Returns how to set spec.balancing.mode to Continuous. `purpose` begins the sentence.
+Remedy continuous_mode_remedy(const Case& found, const std::string& purpose);
 // Returns how to move replicas off a nearly full broker, if another broker has disk space for them.
 std::optional<Remedy> disk_relief_remedy(const Case& found, std::int32_t id);
 // Returns how to raise a replication throttle, if Penstock has set it for a rebalance.
@@ -94,6 +96,7 @@ void check_acks(Case& found);
 void check_topic_configs(Case& found);
 void check_refusals(Case& found);
 void check_quotas(Case& found);
+void check_dominant_clients(Case& found);
 void check_transactions(Case& found);
 void check_hot_partitions(Case& found);
 void check_groups(Case& found);
@@ -103,6 +106,7 @@ void check_balance(Case& found);
 void check_rebalance(Case& found);
 void check_fault_tolerance(Case& found);
 void check_replica_spread(Case& found);
+void check_hot_brokers(Case& found);
 void repeat_operator(Case& found);
 
 }  // namespace penstock::diagnosis

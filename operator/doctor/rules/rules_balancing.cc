@@ -19,12 +19,6 @@ std::string kafka_cluster_command(const Case& found, const std::string& verb) {
                             : "kubectl -n NAMESPACE " + verb + " kafkacluster NAME";
 }
 
-Remedy continuous_mode_remedy(const Case& found, const std::string& purpose) {
-  return {purpose + ", set spec.balancing.mode to Continuous",
-          kafka_cluster_command(found, "patch") +
-              R"( --type=merge -p '{"spec":{"balancing":{"mode":"Continuous"}}}')"};
-}
-
 // A rebalance involves every broker, so any broker that is down or full may be the cause.
 void blame_all_brokers(const Case& found, Finding& effect) {
   for (const auto& [id, broker] : found.now.brokers) {
@@ -41,6 +35,12 @@ bool has_spare_disk_space(const BrokerFacts& broker) {
 }
 
 }  // namespace
+
+Remedy continuous_mode_remedy(const Case& found, const std::string& purpose) {
+  return {purpose + ", set spec.balancing.mode to Continuous",
+          kafka_cluster_command(found, "patch") +
+              R"( --type=merge -p '{"spec":{"balancing":{"mode":"Continuous"}}}')"};
+}
 
 void check_rebalance(Case& found) {
   if (!found.now.resource || found.now.resource->is_asleep) return;

@@ -71,6 +71,7 @@ void report_limit(Case& found, std::int32_t id, const base::LimitDescription& li
   if (limit.limit == base::Limit::kRequestMemory && found.has(broker_name(id), {"RequestsWait"})) return;
   Finding& finding = found.add("LimitReached", limit.is_routine ? Severity::kNote : Severity::kWarning,
                                broker_name(id), limit_summary(id, limit));
+  finding.limit = limit.limit;
   finding.evidence = {std::move(evidence)};
   if (limit.config.empty()) {
     finding.remedies = {{fmt::format("{}. Then check again", limit.remedy), found.ask("penstock doctor")}};

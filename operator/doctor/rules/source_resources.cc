@@ -7,6 +7,7 @@
 #include "operator/doctor/rules/sources.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/resources/desired/desired.h"
+#include "operator/resources/user/user_identity.h"
 
 namespace penstock::diagnosis {
 namespace {
@@ -122,6 +123,11 @@ void read_node(const Json& object, ResourceFacts::Node& node) {
                                text_at(ready, "/lastTransitionTime"), text_at(ready, "/message"));
 }
 
+void read_user(const Json& user, ResourceFacts& facts) {
+  if (resources::has_principal(user))
+    facts.users[resources::identity_of(user).principal()] = {kube::namespace_of(user), kube::name_of(user)};
+}
+
 ResourceFacts read_resources(const Json& cluster, const std::vector<const Json*>& pods,
                              const std::vector<const Json*>& dependents) {
   const kube::ObjectMeta meta = kube::read_meta(cluster);
@@ -159,6 +165,7 @@ ResourceFacts read_resources(const Json& cluster, const std::vector<const Json*>
     const std::string owner = api::referenced_cluster(*resource);
     if (owner != meta.key() && (owner != "/" || kube::namespace_of(*resource) != meta.ns)) continue;
     note_failed_tasks(*resource, facts);
+    if (text_at(*resource, "/kind") == "KafkaUser") read_user(*resource, facts);
     if (text_at(kube::find_condition(*resource, "Ready"), "/reason") != "TaskFailed")
       note_stalled(base::to_lower(text_at(*resource, "/kind")), *resource, facts);
   }

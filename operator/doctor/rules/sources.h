@@ -23,6 +23,9 @@ void read_lag_ages(std::string_view text, Facts& facts);
 ResourceFacts read_resources(const kube::Json& cluster, const std::vector<const kube::Json*>& pods,
                              const std::vector<const kube::Json*>& dependents);
 
+// Notes the principal of a KafkaUser of the cluster, so that advice about its quotas can name the resource.
+void read_user(const kube::Json& user, ResourceFacts& facts);
+
 // When a node stops reporting, Kubernetes marks its pods as not ready. The rest of their status stays as the
 // kubelet last wrote it, so their containers still appear to be running and ready.
 bool is_on_down_node(const kube::Json& pod);

@@ -51,6 +51,10 @@ examination::Target target_of(const Deps& deps, const Json& cluster) {
       kube::text_at(cluster, "/status/bootstrapServers", ready_endpoints(deps, meta.ns, meta.name));
   // KafkaTopics have conditions of their own.
   target.resource = diagnosis::read_resources(cluster, broker_pods(deps, meta.ns, meta.name), {});
+  deps.store.users.any_with_key(meta.key() + "/", [&target](const Json& user) {
+    diagnosis::read_user(user, *target.resource);
+    return false;
+  });
   // Both are of the operator itself.
   target.resource->findings.clear();
   target.resource->unseen_generation = 0;

@@ -30,6 +30,11 @@ BalancingSource::BalancingSource(aio::Reactor& reactor, base::Random& random, co
 
 BalancingSource::~BalancingSource() = default;
 
+bool BalancingSource::is_continuous() const {
+  const base::Result<kube::Json> status = kube::parse_json(status_json_);
+  return status && kube::text_at(*status, "/mode") == "Continuous";
+}
+
 aio::Task<> BalancingSource::stop() {
   is_stopped_ = true;
   if (kube_) co_await kube_->stop();

@@ -39,6 +39,8 @@ class BalancingSource {
   aio::Task<view::Json> read(std::string cluster_id);
   // Returns whether the operator mounts the status, or the latest read() has found a KafkaCluster.
   bool is_managed() const { return !file_.empty() || !status_json_.empty(); }
+  // Returns whether the latest read() has found the mode Continuous.
+  bool is_continuous() const;
   aio::Task<> stop();
 
  private:

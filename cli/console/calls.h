@@ -60,6 +60,11 @@ Answer groups_call(const Call& call);
 Answer group_call(const Call& call);
 Answer transactions_call(const Call& call);
 
+// traffic_calls.cc. The first returns what `penstock top` shows, in the order `sort`. The second returns
+// pairs of a broker and its bytes, and with `withTopics` the same for all topics.
+Answer traffic_call(const Call& call);
+Answer sizes_call(const Call& call);
+
 // acl_calls.cc and backup_calls.cc. Both return only `authorized` to a user who may not describe the cluster.
 Answer acls_call(const Call& call);
 Answer backups_call(const Call& call);

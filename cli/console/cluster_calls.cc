@@ -235,9 +235,9 @@ Answer pulse_call(const Call& call) {
 
 Answer findings_call(const Call& call) {
   co_return diagnosis::report_json(
-      call.may_describe
-          ? co_await call.session.examine(call.reactor, call.balancing.is_managed(), call.login_options)
-          : diagnosis::Report());
+      call.may_describe ? co_await call.session.examine(call.reactor, call.balancing.is_managed(),
+                                                        call.balancing.is_continuous(), call.login_options)
+                        : diagnosis::Report());
 }
 
 Answer configs_call(const Call& call) {

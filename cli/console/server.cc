@@ -51,6 +51,8 @@ constexpr struct {
     {.name = "group", .answer = group_call, .at_once = 4},
     {.name = "transactions", .answer = transactions_call, .is_of_all = true, .at_once = 2},
     {.name = "topics", .answer = topics_call, .is_of_all = true, .at_once = 4},
+    {.name = "traffic", .answer = traffic_call, .is_of_all = true, .at_once = 2},
+    {.name = "sizes", .answer = sizes_call, .is_of_all = true, .at_once = 2},
     {.name = "acls", .answer = acls_call, .is_of_all = true, .at_once = 2},
     {.name = "backups", .answer = backups_call, .is_of_all = true, .at_once = 1},  // BackupSource needs 1.
     {.name = "connectors", .answer = connectors_call, .is_of_all = true, .at_once = 2},

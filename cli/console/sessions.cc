@@ -32,7 +32,8 @@ Session::Session(aio::Reactor& reactor, aio::Transport& sockets, base::Random& r
 
 std::string Session::address() const { return cli::detour_address().value_or(cli::join(bootstrap_)); }
 
-Task<diagnosis::Report> Session::examine(aio::Reactor& reactor, bool is_managed, std::string login_options) {
+Task<diagnosis::Report> Session::examine(aio::Reactor& reactor, bool is_managed,
+                                         bool is_balanced_continuously, std::string login_options) {
   if (reactor.now() < examines_at_) co_return report_;
   const base::MonoTime began_at = reactor.now();
   examines_at_ = base::MonoTime::max();
@@ -41,7 +42,8 @@ Task<diagnosis::Report> Session::examine(aio::Reactor& reactor, bool is_managed,
   report_ = co_await examiner_->examine({.bootstrap = bootstrap_,
                                          .address = address(),
                                          .connection = std::move(login_options),
-                                         .is_managed = is_managed});
+                                         .is_managed = is_managed,
+                                         .is_balanced_continuously = is_balanced_continuously});
   // A large cluster is left alone for longer.
   const base::Duration took = reactor.now() - began_at;
   examines_at_ = reactor.now() + std::clamp<base::Duration>(10 * took, base::seconds(5), base::seconds(30));

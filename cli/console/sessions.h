@@ -30,7 +30,8 @@ struct Session {
   aio::Task<bool> may_describe(base::MonoTime now);
   // What the doctor finds as this user. It looks again once its last look is some seconds old, and not twice
   // at once.
-  aio::Task<diagnosis::Report> examine(aio::Reactor& reactor, bool is_managed, std::string login_options);
+  aio::Task<diagnosis::Report> examine(aio::Reactor& reactor, bool is_managed, bool is_balanced_continuously,
+                                       std::string login_options);
   // Lets go of the doctor's last look, which may be large, when nobody has asked for a while.
   void forget_old_look(base::MonoTime now);
   // The --bootstrap-server of commands that the page shows.

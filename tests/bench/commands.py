@@ -86,6 +86,8 @@ COMMANDS = {
     ],
     "admin": [
         Command("topics list", "kcat -b $SOURCE -L"),
+        Command("topics list --unused 30d"),
+        Command("top"),
         Command("topics describe wide", "kcat -b $SOURCE -L -t wide"),
         Command("topics create new --partitions $PARTITIONS", before="penstock topics delete new || true"),
         Command("topics grow new --partitions $PARTITIONS",
@@ -134,6 +136,7 @@ COMMANDS = {
         Command("mirror delete other --bootstrap-server $COPY --force", before=f"{NO_OTHER_MIRROR}; penstock {OTHER_MIRROR}"),
     ],
     "kubernetes": [*map(Command, ("status", "plan -f topics.yaml", "apply -f topics.yaml", "doctor demo", "doctor --production")),
+                   Command("topics list --unmanaged -n default"),
                    Command("bundle demo", before="rm -f *.tar.gz"), Command("restart demo"),
                    Command("down", before="penstock up --detach"), Command("up --detach", before="penstock down")],
 }
@@ -153,6 +156,7 @@ def routes(topics: list[str]) -> dict[str, dict[str, Any]]:
     scan = {"topic": "orders", "partition": 0, "from": 0, "to": 2**40, "limit": 50}
     offsets = "".join(f"wide,{index},0\n" for index in range(len(topics)))
     return {**{name: {} for name in ("cluster", "pulse", "findings", "groups", "transactions", "topics", "acls", "backups", "connectors")},
+            "traffic": {}, "sizes": {"withTopics": True},
             "session": {}, "record-schema": {"topic": "described", "partition": 0, "offset": 0},
             "configs": {"name": "wide"}, "group": {"id": "wide"}, "topic": {"name": "wide"}, "topic-sizes": {"names": topics[:50]},
             "offsets": {"topic": "wide", "timestamp": 0},

@@ -74,7 +74,7 @@ export async function withBrowser(url, shots, story, options = {}) {
       await go('');
       times.push(Math.round(await (await page.waitForFunction(() => globalThis.firstViewMs)).jsonValue()));
     }
-    for (const view of ['brokers', 'topics', 'groups', 'transactions', 'connectors', 'acls', 'backups', 'timeline']) await page.evaluate((name) => void import(`./${name}.js`), view);
+    for (const view of ['brokers', 'topics', 'traffic', 'groups', 'transactions', 'connectors', 'acls', 'backups', 'timeline']) await page.evaluate((name) => void import(`./${name}.js`), view);
     await page.waitForFunction(() => performance.getEntriesByType('resource').some((entry) => entry.name.endsWith('/scan.js')));
     const size = await page.evaluate(() => performance.getEntries().filter((entry) => !entry.name.includes('/api/'))
       .reduce((sum, entry) => sum + (entry.decodedBodySize ?? 0), 0));

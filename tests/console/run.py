@@ -6,7 +6,8 @@
 Stages: vendor (page/vendor is what the lock file says), scan, data, down (a broker is killed), reader (ACLs), token (HTTPS and
 OAuth; a session ends), groups (all group types), many (10,000 topics), balancing (a throttled rebalance, with and without the
 operator's status), admin (the time zone, ACLs, backups and offset resets), schemas (Avro, Protobuf and JSON Schema records), connectors
-(Kafka Connect's status topics, and a real worker), incidents (stored values, Live, a failing store, a moving coordinator, a lost quorum).
+(Kafka Connect's status topics, and a real worker), incidents (stored values, Live, a failing store, a moving coordinator, a lost quorum),
+traffic (the busiest clients, and topics by size).
 Every view is checked by axe-core and for overflow; with --shots also at 390 px and in the dark, and pictures
 are kept. Needs `apt-get install chromium kcat`, and Node 26 with npm.
 """
@@ -64,9 +65,9 @@ def start(stack, command, **options):
     return process
 
 
-def keep_writing(stack, bootstrap):
+def keep_writing(stack, bootstrap, *options):
     writer = start(stack, [BIN / "kafka-console-producer.sh", "--bootstrap-server", bootstrap, "--topic", "orders",
-                           "--property", "parse.key=true", "--property", "key.separator=|"], stdin=subprocess.PIPE)
+                           "--property", "parse.key=true", "--property", "key.separator=|", *options], stdin=subprocess.PIPE)
     ended = threading.Event()
 
     def write():
@@ -182,6 +183,17 @@ def group_types(stack, directory, stages, browse):
     browse("groups", console)
 
 
+def traffic(stack, directory, stages, browse):
+    broker = Broker(directory, {"penstock.traffic.interval.ms": 6000, "broker.rack": "zone-a"}).start()
+    stack.callback(broker.kill)
+    create_topics(broker, ["orders", *(f"small-{number}" for number in range(50)), "weighty"])
+    produce(broker, "weighty", ("x" * 1000 + "\n") * 20000)
+    keep_writing(stack, broker.bootstrap, "--producer-property", f"client.id={HTML}")
+    console = Console(broker.bootstrap, {1: broker}, "--name", "demo")
+    stack.callback(console.stop)
+    browse("traffic", console)
+
+
 def many(stack, directory, stages, browse):
     broker = Broker(directory).start()
     stack.callback(broker.kill)
@@ -235,7 +247,7 @@ def main():
     parser.add_argument("stages", nargs="*")
     arguments = parser.parse_args()
     every = {"vendor", "scan", "data", "down", "reader", "token", "groups", "many", "balancing", "admin", "schemas", "connectors",
-             "incidents"}
+             "incidents", "traffic"}
     stages = set(arguments.stages) or every
     if stages - every:
         parser.error(f"there is no stage {', '.join(stages - every)}")
@@ -251,7 +263,7 @@ def main():
     for names, stage in (({"vendor"}, lambda _, directory, *rest: check_vendor(directory)), ({"data", "down"}, three_brokers),
                          ({"reader"}, reader), ({"token"}, token), ({"groups"}, group_types), ({"many"}, many),
                          ({"balancing"}, balancing), ({"admin"}, admin_stage.run), ({"schemas"}, schemas_stage.run),
-                         ({"connectors"}, connectors_stage.run), ({"incidents"}, incidents_stage.run_stage)):
+                         ({"connectors"}, connectors_stage.run), ({"incidents"}, incidents_stage.run_stage), ({"traffic"}, traffic)):
         if names & stages:
             with tempfile.TemporaryDirectory(prefix="penstock-console-") as directory, contextlib.ExitStack() as stack:
                 stage(stack, pathlib.Path(directory), stages, browse)

@@ -128,6 +128,22 @@ const STAGES = {
     }
   },
 
+  async traffic({page, see, go, check}) {
+    await go('traffic');
+    await page.getByRole('row', {name: new RegExp(`^User:ANONYMOUS ${RegExp.escape(HTML)} [1-9]`)}).waitFor();
+    await check('traffic');
+    await page.getByRole('link', {name: 'Partitions'}).click();
+    await page.getByLabel('Sort by').selectOption('In');
+    await page.getByRole('row', {name: /^orders 0 [1-9]/}).waitFor();
+    await go('brokers');
+    await page.locator('.broker .facts', {hasText: /In\s*[1-9].*Data\s*[1-9]/}).waitFor();
+    await check('traffic-brokers');
+    await go('topics');
+    await see('1–50 of 52');
+    await page.getByRole('button', {name: 'Size'}).click();
+    await page.locator('tbody tr:first-child', {hasText: 'weighty'}).waitFor();
+  },
+
   async reassigning({page, see, go, check}) {
     await go('');
     await see('Partition reassignments');
@@ -172,7 +188,8 @@ const STAGES = {
     await page.keyboard.type('of-reader\n');
     await see('a public word');
     assert.ok(!await page.getByRole('button', {name: 'Produce'}).isVisible());
-    for (const [path, text] of [['', 'require the Describe permission'], ['topics', 'listed'], ['groups', 'readers'], ['brokers', 'require the Describe permission'],
+    for (const [path, text] of [['', 'require the Describe permission'], ['topics', 'listed'], ['groups', 'readers'], ['traffic', 'totals are hidden'],
+      ['brokers', 'require the Describe permission'],
       ['transactions', /unknown, because you lack the Read permission: listed$/], ['transactions', 'Unknown, because not every partition'],
       ['topics/listed', /Failed to fetch records from topic listed: .*uthoriz/]]) {
       await go(path);

@@ -4,7 +4,7 @@ import {Life, adoptToken, ask, askAhead, forgetAhead, hasToken, isTokenReplaced,
 import {h, patch} from './dom.js';
 import {zoneName} from './zone.js';
 
-const VIEWS = new Set(['overview', 'brokers', 'topics', 'groups', 'transactions', 'connectors', 'acls', 'backups', 'timeline']);
+const VIEWS = new Set(['overview', 'brokers', 'topics', 'traffic', 'groups', 'transactions', 'connectors', 'acls', 'backups', 'timeline']);
 const main = document.querySelector('main');
 const nav = document.querySelector('nav');
 const view = document.getElementById('view');

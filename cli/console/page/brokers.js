@@ -2,12 +2,13 @@
 import {Balancing} from './balancing.js';
 import {configs} from './configs.js';
 import {h, href, patch} from './dom.js';
-import {bytes, count, number} from './format.js';
+import {byteRate, bytes, count, number} from './format.js';
 import {brokerState, card, facts, gaps, heading, isDown, meter, pill, state, table, topicLink} from './parts.js';
 
 const ROLES = {leader: 'leader', follower: 'in sync', behind: 'out of sync', arriving: 'being added', leaving: 'being removed',
   unknown: 'unknown'};
 const TROUBLES_MAX = 50;
+const SIZES_PAUSE_MS = 15000;
 
 function roleOf(partition, id) {
   if (partition.adding.includes(id)) return 'arriving';
@@ -30,7 +31,7 @@ function disk({path, error, totalBytes, usableBytes}) {
     meter(`Disk usage of ${path}`, totalBytes - usableBytes, totalBytes), h('span.quiet', `${bytes(usableBytes)} free of ${bytes(totalBytes)}`));
 }
 
-function brokerCard(broker, {map, quorum}) {
+function brokerCard(broker, {map, quorum}, load, size) {
   const squares = map.filter((partition) => partition.replicas.includes(broker.id)).map((partition) => {
     const [name, role] = [`${partition.topic}-${partition.partition}`, roleOf(partition, broker.id)];
     return h(`i.replica.${role}`, {title: `${name}: ${ROLES[role]}`, 'data-partition': name, 'data-topic': partition.topic});
@@ -40,6 +41,7 @@ function brokerCard(broker, {map, quorum}) {
       quorum?.leader === broker.id && pill('idle', 'Controller'), brokerState(broker)),
     h('p.quiet.name', [broker.host && `${broker.host}:${broker.port}`, broker.rack && `rack ${broker.rack}`].filter(Boolean).join(' · ')),
     facts(['Leaders', number(broker.leaders)], ['Replicas', number(broker.replicas)], ['Out of sync', number(broker.replicasOutOfSync)]),
+    facts(['In', byteRate(load?.bytesIn)], ['Out', byteRate(load?.bytesOut)], ['Data', bytes(size)]),
     h('.squares', {'aria-hidden': 'true'}, squares), broker.logDirs.map(disk));
 }
 
@@ -79,14 +81,27 @@ export default function brokers(life, session, id) {
   cards.onclick = ({target: {dataset: {topic}}}) => {
     if (topic) location.hash = href('topics', topic, 'partitions');
   };
-  life.every(async () => {
-    const cluster = await life.ask('cluster', {withMap: true});
-    patch(cards, cluster.brokers.map((broker) => brokerCard(broker, cluster)));
+  let [cluster, loads, sizes] = [null, new Map(), new Map()];
+  function drawCards() {
+    if (cluster) patch(cards, cluster.brokers.map((broker) => brokerCard(broker, cluster, loads.get(broker.id), sizes.get(broker.id))));
     light();
+  }
+  // A broker that hangs delays these two calls, so the map does not wait for them.
+  life.every(async () => {
+    loads = new Map((await life.ask('traffic')).brokers.map((broker) => [broker.id, broker]));
+    drawCards();
+  }, 3000);
+  life.every(async () => {
+    sizes = new Map((await life.ask('sizes')).brokers);
+    drawCards();
+  }, SIZES_PAUSE_MS);
+  life.every(async () => {
+    cluster = await life.ask('cluster', {withMap: true});
+    drawCards();
     patch(rest, legend(), cluster.map.length < cluster.partitionCount &&
       h('p.quiet', `Showing ${number(cluster.map.length)} of ${count(cluster.partitionCount, 'partition')}, unhealthy ones first.`),
     balancing.card(cluster), troubles(cluster), quorumCard(cluster.quorum), gaps(cluster.gaps),
-    !cluster.mayDescribe && h('p.quiet', 'Disk usage, reassignments and the metadata quorum require the Describe permission on the cluster.'));
+    !cluster.mayDescribe && h('p.quiet', 'Traffic, disk usage, reassignments and the metadata quorum require the Describe permission on the cluster.'));
   });
   return [heading('Brokers'), cards, rest];
 }

@@ -1,4 +1,5 @@
-// All topics, and one of them. Sizes and offsets are asked only of the topics that are in sight.
+// All topics, and one of them. Sizes and offsets are asked only of the topics that are in sight, unless the list is sorted by size.
+import {parameter} from './address.js';
 import {legend, replicas} from './brokers.js';
 import {configs} from './configs.js';
 import {h, patch} from './dom.js';
@@ -8,12 +9,22 @@ import {Listing, facts, gaps, heading, severity, state, tabs, topicLink} from '.
 import {Plot} from './plot.js';
 import {records} from './records.js';
 
+const SIZES_PAUSE_MS = 15000;
+
 function all(life) {
   const [total, unknown] = [h('span.quiet'), h('.stack')];
   const internal = h('input', {type: 'checkbox', onchange: () => listing.turnTo(0)});
   let details = new Map();
   let timer;
+  let [sizes, sizedAt] = [new Map(), -Infinity];
+  async function readAllSizes() {
+    if (!parameter('topics.sort').endsWith('Size') || performance.now() - sizedAt < SIZES_PAUSE_MS) return;
+    sizes = new Map((await life.ask('sizes', {withTopics: true})).topics);
+    sizedAt = performance.now();
+    listing.draw();
+  }
   async function detail() {
+    await readAllSizes();
     const names = listing.shown.map((topic) => topic.name);
     if (!names.length) return;
     const answer = await life.ask('topic-sizes', {names});
@@ -37,7 +48,7 @@ function all(life) {
       {title: 'Replicas', kind: 'num wide', cell: (topic) => topic.replicas, sort: (topic) => topic.replicas},
       {title: 'In', kind: 'num wide', cell: (topic) => byteRate(topic.bytesIn), sort: (topic) => topic.bytesIn ?? 0},
       {title: 'Records', kind: 'num', cell: (topic) => number(of(topic).records)},
-      {title: 'Size', kind: 'num wide', cell: (topic) => bytes(of(topic).bytes)}]});
+      {title: 'Size', kind: 'num wide', cell: (topic) => bytes(of(topic).bytes), sort: (topic) => sizes.get(topic.name) ?? -1}]});
   async function refresh() {
     const {topics} = await life.ask('topics');
     listing.set(topics.map(([name, partitions, copies, health, isInternal, bytesIn]) =>

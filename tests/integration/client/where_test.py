@@ -16,7 +16,7 @@ import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from isolation import use_default_ports  # noqa: E402
-from penstock import BIN, Broker  # noqa: E402
+from penstock import BIN, CLUSTER_ID, Broker  # noqa: E402
 
 TOPIC = "apiVersion: penstock.dev/v1alpha1\nkind: KafkaTopic\nmetadata: {name: %s}\nspec: {clusterRef: {name: demo}, partitions: 1}\n"
 
@@ -106,6 +106,19 @@ class Where(unittest.TestCase):
         if status is not None:
             self.assertEqual(done.returncode, status, f"{words}\n{done.stdout}{done.stderr}")
         return done.stdout + done.stderr
+
+    def test_a_topic_is_unmanaged_only_if_all_kafkatopics_were_listed(self):
+        self.kafka(self.current)
+        self.current.objects["kafkaclusters", "default", "demo"]["status"]["clusterId"] = CLUSTER_ID
+        self.do("topics", "create", "declared", "foreign", "loose")
+        self.add(self.current, "kafkatopics", "renamed", spec={"clusterRef": {"name": "demo"}, "topicName": "declared"})
+        self.add(self.current, "kafkatopics", "foreign", spec={"clusterRef": {"name": "other"}})
+        listed = json.loads(self.do("topics", "list", "--unmanaged", "-o", "json"))
+        self.assertEqual([topic["name"] for topic in listed["topics"]], ["foreign", "loose"])
+        self.assertIn("BROKER", self.do("top"))
+        for status in (403, 404):
+            self.current.failures["kafkatopics"] = status
+            self.assertRegex(self.do("topics", "list", "--unmanaged", status=1), r"\Aerror: cannot tell which topics have KafkaTopics")
 
     def test_prune_leaves_what_the_directory_has_made_in_another_namespace(self):
         for name in ("kept", "dropped"):

@@ -7,7 +7,7 @@ import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from kubernetes import ONE_BROKER, READY_SECONDS, condition, kubectl, records, wait_until
-from pages import Reader
+from pages import ROOT, Reader, blocks
 from production import ProductionTest, diagnostics, labeled, wait_for
 from runbook_commands import FOLDERS, all_pages, commands_of
 
@@ -154,6 +154,22 @@ class RunbooksTest(ProductionTest):
     def follow(self, *pages):
         """Runs the pages' commands, and returns their output."""
         return "".join(self.run_block(block) for page in pages for block in PAGES[page])
+
+    def test_a_noisy_client_is_found_and_limited(self):
+        lines = (ROOT / "docs/operations/traffic.md").read_text().split("\n")
+        find, users, limit, check, unused = (text for _, _, text in blocks.code_of(lines) if text.startswith("kubectl"))
+
+        def is_found():
+            self.shell("seq 1000 | kubectl penstock produce shop.orders --kafka-user shop/shop.api")
+            return re.search(r"(?m)^User:shop.api +[1-9]", self.shell(find))
+        wait_until(is_found, READY_SECONDS, "top shows the user")
+        self.assertRegex(self.shell(users), "(?m)^shop +shop.api")
+        self.addCleanup(kubectl, "-n", "shop", "patch", "kafkauser", "shop.api", "--type=merge", "-p", '{"spec": {"quotas": null}}')
+        self.shell(limit)
+        wait_until(lambda: "producer_byte_rate=2097152" in self.shell(check), READY_SECONDS, "the quota is set")
+        listed = self.shell(unused)
+        self.assertRegex(listed, "(?m)^unmanaged ")
+        self.assertNotRegex(listed, "(?m)^shop.orders ")
 
     def run_block(self, block):
         printed = ""

@@ -1,14 +1,17 @@
 #include "cli/topics/topic_usage.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "cli/framework/time_text.h"
 #include "cli/kube/kube_command.h"
 #include "cli/rebalance/managed.h"
 #include "operator/api/kinds.h"
 #include "operator/kube/object/rfc3339.h"
+#include "operator/resources/values/duration.h"
 
 namespace penstock::cli {
 
@@ -61,6 +64,17 @@ void add_use_json(const view::TopicUse& use, nlohmann::json& topic) {
   topic["lastWriteMs"] = time(use.last_write_ms);
   topic["lastReadMs"] = time(use.last_read_ms);
   topic["useKnownSinceMs"] = time(use.known_since_ms);
+}
+
+std::optional<std::int64_t> parse_age_ms(std::string_view text) {
+  if (!text.ends_with('d')) {
+    const auto age_ms = resources::parse_duration_ms(text);
+    return age_ms && *age_ms > 0 ? std::optional(*age_ms) : std::nullopt;
+  }
+  std::int32_t days = 0;
+  const auto [end, error] = std::from_chars(&text.front(), &text.back(), days);
+  if (error != std::errc() || end != &text.back() || days <= 0) return std::nullopt;
+  return days * kDayMs;
 }
 
 std::int64_t time_before_reports(const view::ClusterTraffic& traffic, std::int64_t age_ms) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -21,6 +22,9 @@ namespace penstock::cli {
 std::string last_use_text(std::optional<std::int64_t> last_ms, const view::TopicUse& use);
 // Adds lastWriteMs, lastReadMs and useKnownSinceMs.
 void add_use_json(const view::TopicUse& use, nlohmann::json& topic);
+
+// Reads a positive number of days, such as "30d", or a duration such as "1h30m".
+std::optional<std::int64_t> parse_age_ms(std::string_view text);
 
 // Returns the time that was `age_ms` ago by the brokers' clocks, which the times of use are from.
 std::int64_t time_before_reports(const view::ClusterTraffic& traffic, std::int64_t age_ms);

@@ -23,7 +23,6 @@
 #include "kafka/client/configs.h"
 #include "kafka/restore_configs.h"
 #include "operator/doctor/rules/cluster_state.h"
-#include "operator/resources/values/duration.h"
 
 namespace penstock::cli {
 
@@ -167,8 +166,8 @@ Task<Result<Answer>> list_topics_verb(Asked asked, TopicFilters filters) {
 Result<int> run_list_topics(const Options& options) {
   TopicFilters filters;
   if (const auto age = options.value("unused")) {
-    const auto age_ms = resources::parse_duration_ms(*age);
-    if (!age_ms || *age_ms <= 0)
+    const auto age_ms = parse_age_ms(*age);
+    if (!age_ms)
       return fail(Errc::kInvalidArgument,
                   fmt::format("invalid value '{}' for --unused: expected an age such as 30d or 12h", *age));
     filters.unused_ms = *age_ms;

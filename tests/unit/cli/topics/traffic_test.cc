@@ -42,6 +42,13 @@ TEST(Top, RanksBeforeItLimits) {
   EXPECT_EQ(ranked(two_reports(), {.broker = 2})["users"][0]["bytesIn"], 7);
 }
 
+TEST(LastUse, AnAgeIsPositiveAndHasAUnit) {
+  EXPECT_EQ(parse_age_ms("30d"), 2'592'000'000);
+  EXPECT_EQ(parse_age_ms("1h30m"), 5'400'000);
+  for (const char* text : {"", "d", "30", "0d", "-1d", "0s", "1h2d", "99999999999d"})
+    EXPECT_FALSE(parse_age_ms(text)) << text;
+}
+
 TEST(LastUse, SaysHowMuchIsKnown) {
   EXPECT_EQ(last_use_text({}, {}), "unknown");
   EXPECT_EQ(last_use_text({}, {.known_since_ms = 1000}), "none since 1970-01-01T00:00:01Z");

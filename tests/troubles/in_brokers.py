@@ -180,7 +180,13 @@ class Load(Ward):
         self.start({1: COMBINED, 2: "broker"}, {"penstock.traffic.interval.ms": "2400"})
         self.create("orders", assignment)
         batch = records(1, 400_000)
-        self.keep_doing(lambda: [self.write("orders", index, batch) for index in busy_partitions])
+
+        def write():
+            for index in busy_partitions:
+                leader = self.nodes.get(self.partitions("orders")[index]["LeaderId"], self.node)
+                ask(leader, "Produce", 7, Acks=1, TimeoutMs=5000,
+                    TopicData=[{"Name": "orders", "PartitionData": [{"Index": index, "Records": batch}]}])
+        self.keep_doing(write)
 
         def is_sustained():
             reports = [ask(node, "DescribeLogDirs", 4, Topics=[], IncludeTraffic=True, IncludeTrafficHistory=True)["Traffic"]

@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import pty
+import select
 import subprocess
 import sys
 import tempfile
@@ -16,7 +17,7 @@ from cluster import Cluster
 from console import PASSWORDS, Console, create_topics, guarded_broker, produce
 from penstock import BIN, run, wait_until
 
-QUICK = {"penstock.traffic.interval.ms": 2400}
+QUICK = {"penstock.traffic.interval.ms": 12_000}
 HOSTILE = "a\x1b]0;title\x07\nb"
 
 
@@ -42,8 +43,13 @@ class TopTest(unittest.TestCase):
         with subprocess.Popen([BIN / "penstock", "top", "--interval", "1", *self.connection], stdout=device, stderr=device) as top:
             os.close(device)
             shown = bytearray()
+
+            def has_shown_enough():
+                while select.select([terminal], [], [], 0)[0]:
+                    shown.extend(os.read(terminal, 1 << 16))
+                return is_enough(shown)
             try:
-                wait_until(lambda: shown.extend(os.read(terminal, 1 << 16)) or is_enough(shown), 60, lambda: f"more than {shown}")
+                wait_until(has_shown_enough, 60, lambda: f"more than {shown}")
             finally:
                 top.kill()
         return shown

@@ -58,7 +58,11 @@ base::Result<TopicUseTable> TopicUseTable::parse(std::string text, std::int64_t 
         !read_use_number(fields[2], row.last_read_ms) || !read_use_number(fields[3], row.observed_since_ms) ||
         !read_use_number(fields[4], row.assignment_hash))
       return base::fail(base::Errc::kCorrupt, fmt::format("line {} is invalid", i + 1));
-    if (!is_current) row.observed_since_ms = kNever;
+    // A use shortly after a saved one may not have been saved.
+    const std::int64_t unsaved_until_ms =
+        std::min(std::max(row.last_write_ms, row.last_read_ms) + kUnsavedMsMax, now_ms);
+    const bool is_observed = is_current && row.observed_since_ms != kNever;
+    row.observed_since_ms = is_observed ? std::max(row.observed_since_ms, unsaved_until_ms) : kNever;
     row.saved_write_ms = row.last_write_ms;
     row.saved_read_ms = row.last_read_ms;
     table.rows_[*id] = row;

@@ -221,6 +221,12 @@ class RebalanceCommand {
       const auto request = is_what_if ? settings_.request : operator_balance_request(cluster);
       CO_TRY_ASSIGN(const auto preview, co_await show_preview(request));
       has_work = has_work || !preview.plan.moves.empty();
+      if (!has_work && preview.plan.find_traffic_wait() != nullptr) {
+        co_return RebalanceOutcome{
+            RebalanceOutcome::kUnfinished,
+            "The plan is incomplete while the traffic is unknown. Repeat the command in a few minutes.",
+            status};
+      }
       balances_traffic = preview.plan.momentum.traffic != planner::TrafficRemedy::kNone;
     }
     if (!has_work) co_return RebalanceOutcome{.latest = status};

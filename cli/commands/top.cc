@@ -59,7 +59,7 @@ std::string top_list_text(const view::Top& top, const view::TopList& list, const
   if (has_client_ids) titles.emplace_back("CLIENT-ID");
   Columns table(std::move(titles));
   const auto add = [&](const view::TopRow& row) {
-    std::vector<std::string> cells = top_rate_cells(row.rates, top.has_zones);
+    std::vector<std::string> cells = top_rate_cells(row.rates, top.knows_crossing(row.rates));
     cells.insert(cells.begin(), row.partition ? fmt::format("{}-{}", row.name, *row.partition) : row.name);
     if (has_client_ids) cells.push_back(row.client_id.value_or(""));
     table.add(std::move(cells));

@@ -99,6 +99,7 @@ void rank_brokers(const std::vector<Broker>& brokers, const ClusterTraffic& traf
     if (report == traffic.brokers.end() || !report->second.totals) continue;
     const BrokerTotals& totals = *report->second.totals;
     row.load = BrokerLoad{totals.clients, replication[broker.id], totals.unknown_zone_bytes};
+    top.has_unknown_zones |= totals.unknown_zone_bytes > 0;
     row.load->all += row.load->replication;
   }
   const auto rank = [order](const TopBroker& row) {
@@ -143,6 +144,8 @@ std::vector<std::string> Top::notes() const {
   std::vector<std::string> notes;
   if (!has_report) return {"The traffic is unknown, because no broker has reported it."};
   if (!gaps.empty()) notes.emplace_back("The rates are lower bounds, because not every broker has reported.");
+  if (has_zones && has_unknown_zones)
+    notes.emplace_back("The cross-zone rates are lower bounds, because the zone of some clients is unknown.");
   if (hides_totals)
     notes.emplace_back(
         "The brokers' totals are hidden. They require the Describe permission on the cluster.");
@@ -198,14 +201,14 @@ Json json_of(const Top& top) {
       {"totals", top.hides_totals}, {"users", top.may_hide_users}, {"topics", top.may_hide_topics}};
   const bool has_totals = top.has_report && !top.hides_totals;
   json["crossZoneBytes"] = rate_json(top.cross_zone_bytes, has_totals && top.has_zones);
-  json["otherClients"] = rates_json(top.other_clients, top.has_zones, has_totals);
+  json["otherClients"] = rates_json(top.other_clients, top.knows_crossing(top.other_clients), has_totals);
   Json& brokers = json["brokers"] = Json::array();
   for (const TopBroker& broker : top.brokers) brokers.push_back(top_broker_json(broker, top.has_zones));
   const auto add_list = [&](const char* field, const char* name_field, const TopList& list) {
     json["omitted"][field] = list.omitted;
     Json& rows = json[field] = Json::array();
     for (const TopRow& row : list.rows) {
-      Json& one = rows.emplace_back(rates_json(row.rates, top.has_zones));
+      Json& one = rows.emplace_back(rates_json(row.rates, top.knows_crossing(row.rates)));
       one[name_field] = row.name;
       if (row.partition) one["partition"] = *row.partition;
       if (row.client_id) one["clientId"] = *row.client_id;

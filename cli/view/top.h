@@ -59,7 +59,8 @@ struct Top {
   TrafficRates other_clients;   // The brokers do not name these clients, because they are light or hidden.
   double cross_zone_bytes = 0;  // This counts each byte of the cluster once, unlike the sum of the brokers.
   bool has_report = false;
-  bool has_zones = false;  // Without racks, no byte is known to cross a zone or to stay in one.
+  bool has_zones = false;          // Without racks, no byte is known to cross a zone or to stay in one.
+  bool has_unknown_zones = false;  // The zone of some clients is unknown.
   bool hides_totals = false;
   bool may_hide_users = false;
   bool may_hide_topics = false;
@@ -67,6 +68,10 @@ struct Top {
 
   // Returns sentences that say what the figures leave out.
   std::vector<std::string> notes() const;
+  // A row without bytes that are known to cross a zone may still have some.
+  bool knows_crossing(const TrafficRates& rates) const {
+    return has_zones && (rates.cross_zone_bytes > 0 || !(has_unknown_zones || hides_totals));
+  }
 };
 
 // `sees_all_users` says whether the user is known to have DescribeConfigs on the cluster.

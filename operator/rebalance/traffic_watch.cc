@@ -138,6 +138,11 @@ planner::Plan TrafficWatch::plan(planner::Snapshot snapshot, planner::Options go
   } else {
     add_traffic(*latest_, snapshot);
   }
+  // A broker that is down is waited for, because its partitions will return to it.
+  const bool is_unknown = latest_->state == TrafficState::kUnknown;
+  unknown_since_ms_ = is_unknown ? std::optional(unknown_since_ms_.value_or(now_ms)) : std::nullopt;
+  if (now_ms - unknown_since_ms_.value_or(now_ms) >= kUnknownTrafficWaitMaxMs)
+    snapshot.traffic = TrafficState::kUncounted;
 
   std::int64_t elapsed_ms = now_ms - std::exchange(planned_at_ms_, now_ms);
   if (elapsed_ms < 0 || elapsed_ms > kTrafficPlanGapMaxMs) {

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -23,6 +24,8 @@ namespace penstock::reconcile {
 // Unattended balancing changes leaders, or copies replicas, once plans have called for it for this long.
 inline constexpr std::int64_t kLeaderRemedyDelayMs = 600'000;
 inline constexpr std::int64_t kCopyRemedyDelayMs = 1'800'000;
+// Traffic that stays unknown for this long, as with a wrong clock, no longer holds up the other goals.
+inline constexpr std::int64_t kUnknownTrafficWaitMaxMs = 1'500'000;
 // A quiet cluster keeps the placement for its last traffic for this long, which covers a weekend.
 inline constexpr std::int64_t kLullMaxMs = std::int64_t{72} * 3'600'000;
 
@@ -66,6 +69,7 @@ class TrafficWatch {
   DueTime leaders_due_;
   DueTime copies_due_;
   std::int64_t planned_at_ms_ = 0;
+  std::optional<std::int64_t> unknown_since_ms_;
 };
 
 }  // namespace penstock::reconcile

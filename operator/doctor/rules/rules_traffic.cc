@@ -177,7 +177,8 @@ HeaviestClient heaviest_client(const std::vector<view::ClientTraffic>& clients,
   HeaviestClient heaviest;
   for (const view::ClientTraffic& client : clients) {
     heaviest.total_bytes_per_second += client.rates.*rate;
-    if (client.principal.empty()) continue;
+    // No quota applies to the nodes.
+    if (client.principal.empty() || client.principal.starts_with("Node:")) continue;
     const bool is_anonymous = client.principal == HeaviestClient::kAnonymous;
     Sum& sum = sums[{client.principal, is_anonymous ? std::string_view(client.client_id) : ""}];
     sum.bytes += client.rates.*rate;

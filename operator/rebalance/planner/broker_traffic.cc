@@ -30,7 +30,12 @@ std::vector<BrokerTraffic> traffic_by_broker(const Snapshot& snapshot, const Opt
     broker.bytes_per_second = traffic.load_of(index);
     broker.mean_bytes_per_second = traffic.mean();
     broker.is_hot = broker.bytes_per_second > limit && traffic.client_bytes() >= kBusyClientBytesPerSecond;
-    broker.is_caused_by_one_partition = broker.is_hot && broker.partition_bytes_per_second > limit;
+    // The planner leaves a broker alone that has little more than its busiest partition.
+    const bool is_near_partition =
+        broker.bytes_per_second <=
+        percent_of(traffic.reference_of(index), 100 + Options().traffic_start_percent);
+    broker.is_caused_by_one_partition =
+        broker.is_hot && (broker.partition_bytes_per_second > limit || is_near_partition);
   }
   return brokers;
 }

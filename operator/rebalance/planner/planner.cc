@@ -273,10 +273,18 @@ bool is_deadlocked(const Snapshot& snapshot, const Plan& candidate) {
          std::ranges::none_of(candidate.moves, frees_space);
 }
 
+// Counts that no move can improve do not wait for the traffic.
+bool has_count_moves(Snapshot snapshot, const Options& options) {
+  snapshot.traffic = TrafficState::kUncounted;
+  return !Planning(snapshot, options).run(1).moves.empty();
+}
+
 }  // namespace
 
 Plan plan(const Snapshot& snapshot, const Options& options) {
   Plan result = Planning(snapshot, options).run(kRoundsMax);
+  if (const Note* wait = result.find_traffic_wait(); wait != nullptr && !has_count_moves(snapshot, options))
+    result.notes.erase(result.notes.begin() + (wait - result.notes.data()));
   if (!is_deadlocked(snapshot, result)) return result;
   // Merging the rounds into one move per partition can leave moves that wait for each other's disk space.
   // The moves of the first round never do.

@@ -58,7 +58,8 @@ class TrafficTest(unittest.TestCase):
         self.assertLessEqual(len(counted), 101)
 
     def test_times_of_use_survive_a_kill_and_are_unknown_after_corruption(self):
-        create_topics(self.broker, ["used"])
+        create_topics(self.broker, ["idle", "used"])
+        idle = wait_until(lambda: self.use_of("idle"), 60, "the first topic is observed")
         self.assertEqual(wait_until(lambda: self.use_of("used"), 60, "the topic is observed")["LastWriteMs"], -1)
         produce(self.broker, "used", "a\n")
         wait_until(lambda: self.use_of("used")["LastWriteMs"] > 0, 60, "the write is counted")
@@ -69,11 +70,12 @@ class TrafficTest(unittest.TestCase):
         wait_until(lambda: f" {use['LastWriteMs']} {use['LastReadMs']} " in file.read_text(), 60, "the times are saved")
         self.broker.kill()
         self.broker.start()
-        self.assertEqual(self.use_of("used"), use)
+        self.assertEqual({**self.use_of("used"), "ObservedSinceMs": 0}, {**use, "ObservedSinceMs": 0})
+        self.assertEqual(self.use_of("idle"), idle)
         self.broker.stop()
         file.write_bytes(file.read_bytes()[:-20])
         self.broker.start()
-        self.assertGreater(self.use_of("used")["ObservedSinceMs"], use["LastReadMs"])
+        self.assertGreater(self.use_of("idle")["ObservedSinceMs"], use["LastReadMs"])
 
 
 if __name__ == "__main__":

@@ -57,6 +57,7 @@ class BalancingTest(LocalClusterTest):
         self.assertEqual(len(self.events("BalancingFinished")), earlier + 1)
 
     def test_the_throttle_holds_across_an_operator_crash(self) -> None:
+        self.wait_for(120, state="Balanced", brokers=[0, 1, 2])
         records = self.fill(12)
         rate = 3 * MIB
         self.change(4, f"bytesPerSecond: {rate}")

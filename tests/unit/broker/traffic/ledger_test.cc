@@ -155,7 +155,7 @@ TEST_F(LedgerTest, SteadyUseIsSavedRarelyAndAnOldFileProvesNoAbsenceOfUse) {
   EXPECT_EQ(saves, 6);
   text[text.size() / 2] ^= 4;
   const TopicUseTable::Row row = TopicUseTable::parse(text, now_ms_).value().rows().at(kOrders);
-  EXPECT_EQ(row.observed_since_ms, kStartMs + kTickMs);
+  EXPECT_EQ(row.observed_since_ms, now_ms_) << "the last uses were not saved";
   EXPECT_GE(row.last_write_ms, now_ms_ - TopicUseTable::kUnsavedMsMax);
   const auto late = TopicUseTable::parse(text, now_ms_ + TopicUseTable::kFileAgeMsMax + 1);
   EXPECT_EQ(late.value().rows().at(kOrders).observed_since_ms, TopicUseTable::kNever);

@@ -118,6 +118,19 @@ TEST(TrafficWatch, CopiesOnlyAfterTheGainHasLasted) {
   EXPECT_EQ(loaded.run(14).copies, 1);
 }
 
+TEST(TrafficWatch, TrafficThatStaysUnknownDoesNotHoldUpTheCountsIndefinitely) {
+  const planner::Snapshot cluster{
+      .brokers = {{.id = 1}, {.id = 2}},
+      .topics = {{.name = "t",
+                  .partitions = {{.index = 0, .leader = 1, .replicas = {1, 2}, .isr = {1, 2}},
+                                 {.index = 1, .leader = 1, .replicas = {1, 2}, .isr = {1, 2}}}}}};
+  TrafficWatch watch;
+  watch.record({planner::TrafficState::kUnknown, "broker 1 has another clock"}, 0);
+  EXPECT_TRUE(watch.plan(cluster, planner::Options::continuous(), true, 0).moves.empty());
+  EXPECT_EQ(watch.plan(cluster, planner::Options::continuous(), true, kUnknownTrafficWaitMaxMs).moves.size(),
+            1U);
+}
+
 TEST(TrafficWatch, NeitherRestartsNorALullRevertThePlacement) {
   LoadedCluster loaded(cluster_that_needs_a_copy(), 1);
   ASSERT_EQ(loaded.run(44).copies, 1);

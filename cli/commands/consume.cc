@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <csignal>
+#include <tuple>
 
 #include <fmt/format.h>
 
@@ -269,8 +271,7 @@ Result<int> run_own_consumer(const Options& options, ConsumeRequest request,
                                      "console-consumer", range);
 }
 
-Result<int> run_consume(const Options& options) {
-  TRY_ASSIGN(ConsumeRequest request, read_consume_request(options));
+Result<int> consume_records(const Options& options, ConsumeRequest request) {
   TRY_ASSIGN(const auto range, read_range(options, request));
   const bool has_new_protocol = take_property(request.consumer_properties, "group.protocol") == "consumer";
   if (range || (has_new_protocol && !request.partition))
@@ -289,6 +290,17 @@ Result<int> run_consume(const Options& options) {
     done = read_and_print(consumer, request, formatter, count);
   }
   return finish_console_consumer(done, count);
+}
+
+Result<int> run_consume(const Options& options) {
+  TRY_ASSIGN(ConsumeRequest request, read_consume_request(options));
+  if (!request.group) return consume_records(options, std::move(request));
+  // A member that a closed pipe ended at once would block its group until its session expires.
+  const auto on_closed_pipe = std::signal(SIGPIPE, SIG_IGN);
+  Result<int> status = consume_records(options, std::move(request));
+  std::ignore = std::signal(SIGPIPE, on_closed_pipe);
+  if (is_output_closed()) std::ignore = std::raise(SIGPIPE);
+  return status;
 }
 
 }  // namespace

@@ -144,8 +144,13 @@ Result<int> run_produce(const Options& options) {
   const Result<> sent = sender->flush();
   if (!sent)
     fmt::print(stderr, "ERROR Stopped without sending the rest of the input: {}\n", sent.error().what());
-  if ((!read || !sent) && input->is_json())
+  if ((!read || !sent) && (input->is_json() || !is_kafka_tool_mode()))
     fmt::print(stderr, "ERROR Records written before the command stopped: {}\n", outcomes.written_count());
+  if (outcomes.failed_count() > 1) {
+    fmt::print(stderr,
+               "ERROR Line {} is the first that was not acknowledged. Later lines may have been written.\n",
+               outcomes.first_failed_line());
+  }
   if (outcomes.failed_count() > 0)
     fmt::print(stderr, "ERROR Lines that were not sent: {}\n", outcomes.failed_count());
   return read && sent && outcomes.failed_count() == 0 ? 0 : 1;

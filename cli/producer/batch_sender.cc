@@ -258,6 +258,7 @@ aio::Task<> BatchSender::refresh() {
     fatal_ = response.error();
   } else {
     metadata_problem_ = response.error().what();
+    cli::report_client_error(metadata_problem_);
   }
   wake();
 }

@@ -30,11 +30,14 @@ class LineOutcomes {
   const std::string& topic() const { return topic_; }
   std::int64_t written_count() const { return written_count_; }
   std::int64_t failed_count() const { return failed_count_; }
+  // Failures are reported by partition, so this line need not be among those that are named.
+  std::int64_t first_failed_line() const { return first_failed_line_; }
 
  private:
   const std::string topic_;
   std::atomic<std::int64_t> written_count_ = 0;
   std::atomic<std::int64_t> failed_count_ = 0;
+  std::atomic<std::int64_t> first_failed_line_ = INT64_MAX;
 };
 
 }  // namespace penstock::producer

@@ -57,7 +57,7 @@ base::Result<ConsoleLimits> read_console_limits(const Options& options) {
 int finish_console_consumer(const base::Result<>& done, std::int64_t count) {
   // A closed pipe, as in `kafka-console-consumer.sh | head -1`, is not a failure.
   const bool is_failure = !done && !(is_kafka_tool_mode() && is_output_closed());
-  if (is_failure) fmt::print(stderr, "ERROR {}\n", done.error().what());
+  if (!done && !is_output_closed()) fmt::print(stderr, "ERROR {}\n", done.error().what());
   fmt::print(stderr, "Processed a total of {} messages\n", count);
   return is_failure ? 1 : 0;
 }

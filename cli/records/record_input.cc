@@ -81,6 +81,9 @@ Result<> RecordInput::add_record(const LineSplitter::Line& line, std::int64_t nu
     return refuse(fmt::format("line {}: {}", number, why));
   };
   std::string_view text = line.text;
+  // Kafka's tool keeps a byte order mark in the first record.
+  if (number == 1 && text.starts_with(base::kByteOrderMark) && !is_json() && !is_kafka_tool_mode())
+    text.remove_prefix(base::kByteOrderMark.size());
   if (is_json()) {
     if (line.size > text.size()) return invalid(fmt::format("The line is longer than {} bytes", text.size()));
     if (text.starts_with(base::kByteOrderMark)) text.remove_prefix(base::kByteOrderMark.size());

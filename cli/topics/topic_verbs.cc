@@ -142,8 +142,9 @@ Task<Result<Answer>> list_topics_verb(Asked asked, TopicFilters filters) {
   const bool is_filtered = filters.unused_ms || filters.unmanaged_in;
   std::vector<const view::Topic*> topics;
   for (const view::Topic& topic : cluster.topics) {
-    // The brokers use internal topics without a client or a KafkaTopic.
-    if ((is_filtered && topic.is_internal) || managed.contains(topic.name)) continue;
+    // The brokers use these without a client or a KafkaTopic. Metadata does not mark the second as internal.
+    const bool is_of_brokers = topic.is_internal || topic.name == "__remote_log_metadata";
+    if ((is_filtered && is_of_brokers) || managed.contains(topic.name)) continue;
     if (is_selected_by_name_and_health(topic, asked.options)) topics.push_back(&topic);
   }
   Answer answer = answer_with_caveats(cluster);

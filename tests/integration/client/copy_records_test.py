@@ -152,6 +152,21 @@ class CopyRecordsTest(unittest.TestCase):
         record, = self.read("set")
         self.assertEqual((record["key"], record["headers"], record["partition"]), (b"k", [("a", b" 1=2"), ("a", b"")], 2))
 
+    def test_a_byte_order_mark_is_no_part_of_the_first_key(self):
+        create_topics(self.broker, ["marked"], PARTITIONS)
+        self.shell("penstock produce marked -K :", "\ufeffa:1\r\n")
+        self.assertEqual([(record["key"], record["value"]) for record in self.read("marked")], [(b"a", b"1")])
+
+    def test_the_first_line_that_failed_is_named(self):
+        self.shell("penstock topics create keyed --partitions 3 --config max.message.bytes=200")
+        lines = "".join(f"{number}:{'x' * (500 if number >= 5 else 1)}\n" for number in range(1, 100))
+        self.assertIn("Line 5 is the first", self.shell("penstock produce keyed -K :", lines, status=1).stderr)
+
+    def test_a_consumer_leaves_its_group_when_its_pipe_closes(self):
+        self.write("piped", [{"value": 1000 * "v"}] * 1000)
+        self.shell("penstock consume piped --group piped --from-beginning | head -1", status=141)
+        self.assertIn("Empty", self.shell("kafka-consumer-groups --describe --group piped --state").stdout)
+
     def test_text_output_says_what_it_cannot_hold(self):
         for topic, value, why in (("lines", "a\nb", "line separator"), ("tombstone", None, "tombstone")):
             self.write(topic, [{"key": "k", "value": value}] * 2)

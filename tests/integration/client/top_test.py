@@ -60,7 +60,7 @@ class TopTest(unittest.TestCase):
         first = cluster.start().nodes[1]
         second = cluster.add(2, "broker", {**QUICK, "broker.rack": "b"}).start()
         self.connection = ["--bootstrap-server", first.bootstrap]
-        for topic, replicas in (("busy", "1:2"), ("idle", "1"), ("shared", "1:2")):
+        for topic, replicas in (("busy", "1:2"), ("__remote_log_metadata", "1"), ("idle", "1"), ("shared", "1:2")):
             create = ["kafka-topics", "--create", "--if-not-exists", "--topic", topic, "--replica-assignment", replicas]
             wait_until(lambda create=create: self.do(*create, check=False).returncode == 0, 60, "the topic is created")
 

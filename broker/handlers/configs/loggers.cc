@@ -46,6 +46,7 @@ constexpr auto kModules = std::to_array<std::string_view>({"audit",
                                                            "share-coordinator",
                                                            "storage",
                                                            "tiered-storage",
+                                                           "traffic",
                                                            "transactions"});
 constexpr std::array<std::string_view, 4> kLevelNames = {"DEBUG", "INFO", "WARN", "ERROR"};
 

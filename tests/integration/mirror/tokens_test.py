@@ -97,12 +97,22 @@ class OAuthTest(TokensTest):
         self.start_standby(overrides={ALLOWED_URLS: self.issuer.url + "/token", "penstock.mirror.sync.interval.ms": "500"})
         self.with_source("create", self.issuer.properties())
         self.assertEqual(self.issuer.forms[0], {"grant_type": "client_credentials", "scope": "kafka read"})
-        command = self.command(self.issuer.properties(scope="producer"), "kafka-console-producer", "--topic", "orders")
-        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) as producer:
-            # The first token is for the check of the credentials. The second has expired when the fourth is requested.
-            wait_until(lambda: sum(form["scope"] == "producer" for form in self.issuer.forms) >= 4, WAIT_SECONDS, "tokens are refreshed")
-            producer.communicate("late\n", WAIT_SECONDS)
-        self.assertEqual((producer.returncode, self.source.bounds("orders")), (0, (0, 11)))
+
+        def start(scope: str, *options: str) -> subprocess.Popen[str]:
+            command = self.command(self.issuer.properties(scope=scope), "kafka-console-producer", "--topic", "orders", *options)
+            return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True)
+
+        with start("own") as own:
+            print("early", file=own.stdin, flush=True)
+            wait_until(lambda: self.source.bounds("orders") == (0, 11), WAIT_SECONDS, "the first record is written")
+            # This property selects librdkafka, which refreshes its token in the background.
+            with start("producer", "--command-property", "socket.nagle.disable=true") as rdkafka:
+                # The first token is for the check of the credentials. The second has expired when the fourth is requested.
+                wait_until(lambda: sum(form["scope"] == "producer" for form in self.issuer.forms) >= 4, WAIT_SECONDS,
+                           "tokens are refreshed")
+                rdkafka.communicate("late\n", WAIT_SECONDS)
+            own.communicate("late\n", WAIT_SECONDS)
+        self.assertEqual((own.returncode, rdkafka.returncode, self.source.bounds("orders")), (0, 0, (0, 13)))
         self.assert_copies_more()
         self.assert_never_failed()
         self.assertIn("Equal", self.with_source("verify", self.issuer.properties()))

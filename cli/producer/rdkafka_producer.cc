@@ -30,7 +30,7 @@ rd_kafka_headers_t* new_headers(const OutgoingRecord& record) {
   if (record.headers.empty()) return nullptr;
   rd_kafka_headers_t* headers = rd_kafka_headers_new(record.headers.size());
   for (const auto& [key, value] : record.headers)
-    rd_kafka_header_add(headers, key.data(), std::ssize(key), data_or_null(value),
+    rd_kafka_header_add(headers, std::string(key).c_str(), std::ssize(key), data_or_null(value),
                         value ? std::ssize(*value) : 0);
   return headers;
 }

@@ -91,7 +91,8 @@ class CopyRecordsTest(unittest.TestCase):
         rng = random.Random(1)
         records = [record for record in (random_record(rng) for _ in range(600)) if len(repr(record)) < 1500]
         self.write("whole", records)
-        for topic, config, options in (("split", "max.message.bytes=2000", ""), ("rdkafka", "retention.ms=-1", "--request-required-acks 0")):
+        for topic, config, options in (("split", "max.message.bytes=2000", ""),
+                                       ("rdkafka", "retention.ms=-1", "--request-required-acks 0")):
             with self.subTest(topic):
                 self.shell(f"penstock topics create {topic} --partitions {PARTITIONS} --config {config} && "
                            f"penstock consume whole --exit-at-end -o json | penstock produce {topic} -i json --keep-partitions {options}")
@@ -140,7 +141,8 @@ class CopyRecordsTest(unittest.TestCase):
         command = [BIN / "penstock", "produce", "grown", "-i", "json", "--keep-partitions", "--bootstrap-server", self.broker.bootstrap]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as producer:
             print('{"value": "old", "partition": 0}', file=producer.stdin, flush=True)
-            self.shell(f"penstock consume grown --from-beginning --max-messages 1 && kafka-topics --alter --topic grown --partitions {PARTITIONS}")
+            self.shell("penstock consume grown --from-beginning --max-messages 1")
+            self.shell(f"kafka-topics --alter --topic grown --partitions {PARTITIONS}")
             wait_until(lambda: self.read("grown"), 60, "all partitions are readable")
             _, errors = producer.communicate('{"value": "new", "partition": 2}\n', timeout=60)
         self.assertEqual((producer.returncode, [record["partition"] for record in self.read("grown")]), (0, [0, 2]), errors)

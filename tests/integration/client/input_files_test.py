@@ -66,7 +66,8 @@ class InputFiles(penstock.BrokerTest):
         late = self.tool("console-producer", "--topic", "missing", "--max-block-ms", 1, input_text="x\n", check=False)
         self.assertEqual(late.returncode, 1)
         self.assertIn("max.block.ms", late.stderr)
-        late = self.tool("console-producer", "--topic", "missing", "--command-property", "delivery.timeout.ms=200", input_text="x\n", check=False)
+        late = self.tool("console-producer", "--topic", "missing", "--command-property", "delivery.timeout.ms=200",
+                         input_text="x\n", check=False)
         self.assertRegex(late.stderr, "line 1: .*no metadata after 200 ms")
 
     def test_consumer_properties(self):

@@ -15,9 +15,9 @@ namespace penstock::producer {
 
 namespace {
 
-// Large batches cost the least, and cover a long round trip. The stride is that of Java's defaults.
+// Larger batches leave the CPU's cache, and malloc maps each one again. The stride is Java's default.
 constexpr BatchingOptions kConsoleBatching = {
-    .batch_bytes = 512 << 10, .reserved_bytes_min = 512, .stride_bytes = 16 << 10, .keeps_order = true};
+    .batch_bytes = 120'000, .reserved_bytes_min = 512, .stride_bytes = 16 << 10, .keeps_order = true};
 constexpr std::size_t kQueuedChunksMax = 8;
 
 class BatchingProducer final : public RecordProducer, private RecordSource {

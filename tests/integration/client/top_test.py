@@ -79,7 +79,8 @@ class TopTest(unittest.TestCase):
         wait_until(lambda: len(unused()["topics"]) == 2, 60, "both topics have been observed")
         young = self.json("topics", "list", "--unused", "30d")
         self.assertEqual((young["topics"], young["unknownUse"]), ([], ["idle", "shared"]))
-        self.assertRegex(self.do("topics", "describe", "busy").stdout, r"Last write: 2\S+\nLast read: none since 2")
+        # The write may have come before the brokers began to observe the topic.
+        self.assertRegex(self.do("topics", "describe", "busy").stdout, r"Last write: 2\S+( or later)?\nLast read: none since 2")
 
         second.kill()
         top = self.json("top", "brokers")

@@ -13,7 +13,10 @@ from .summary import summary_section
 TIMELINE_FILE = "benchmark-timeline.svg"
 LOAD_SECTIONS = ("machine", "load", "plots", "memory")
 PAGE = "docs/benchmarks.md"
-SECTIONS_BY_PAGE = {PAGE: ("summary", *LOAD_SECTIONS, *dict.fromkeys(map(report.section_name, PAGE_SCRIPTS))),
+TOOL_SECTIONS = ("decoding", "encoding", "commands", "planner")
+SCRIPT_SECTIONS = dict.fromkeys(map(report.section_name, PAGE_SCRIPTS))
+SECTIONS_BY_PAGE = {PAGE: ("summary", *LOAD_SECTIONS, *(name for name in SCRIPT_SECTIONS if name not in TOOL_SECTIONS)),
+                    "docs/internals/tool-benchmarks.md": ("machine", *TOOL_SECTIONS),
                     "docs/benchmark-methods.md": ("conditions",), "README.md": ("summary",)}
 END = "<!-- /bench -->"
 # A section that lacks its end marker must not reach into the next one.

@@ -1,7 +1,7 @@
 // The condition NeedsAttention of a KafkaCluster: what `penstock doctor` would say of it.
 //
-// A cluster has it only once something has been found. It has no figures that move, so a trouble that stays
-// is written once.
+// A cluster has it only once something has been found or skipped. It has no figures that move, so a problem
+// that persists is written once.
 // Threads: one reactor.
 #pragma once
 
@@ -16,8 +16,12 @@
 
 namespace penstock::reconcile {
 
-// None: not known, and the condition stays as it is.
-using Attention = std::optional<std::vector<diagnosis::Finding>>;
+struct CheckupResult {
+  std::vector<diagnosis::Finding> findings{};
+  bool has_too_many_topics = false;  // Some checks were skipped, so a lack of findings proves nothing.
+};
+// If it is unset, the condition stays as it is.
+using Attention = std::optional<CheckupResult>;
 
 // Which findings of a cluster's examinations are told: those that two in a row have made, so that no restart
 // is among them. Notes never are.

@@ -107,14 +107,15 @@ aio::Task<Checkups::Outcome> Checkups::check(Deps& deps, std::string ns, std::st
   // What the operator before this one has told stays until this one could have found all of it again.
   const bool is_early = reactor_.now() - patient->known_since < 2 * options.patience;
   if (is_told && is_early && !patient->attention) co_return Outcome{.next_in = kTroubleInterval};
-  const bool is_same = patient->attention && diagnosis::condition_message(*patient->attention) ==
+  const bool is_same = patient->attention && diagnosis::condition_message(patient->attention->findings) ==
                                                  diagnosis::condition_message(findings);
   // The condition has no evidence.
   for (std::size_t i = 0; !is_same && i < findings.size(); ++i)
     log.warn("KafkaCluster {} needs attention: {}. Evidence: {}", key, findings[i].summary,
              fmt::join(findings[i].evidence, "; "));
-  patient->attention = std::move(findings);
-  co_return Outcome{.has_news = !is_same, .next_in = kTroubleInterval};
+  const bool has_news = !is_same || patient->attention->has_too_many_topics != report.has_too_many_topics;
+  patient->attention = CheckupResult{std::move(findings), report.has_too_many_topics};
+  co_return Outcome{.has_news = has_news, .next_in = kTroubleInterval};
 }
 
 Attention Checkups::attention(const Json& cluster) const {

@@ -24,9 +24,14 @@ void set_attention(Json& status, const Attention& attention, std::int64_t genera
   const Json whole = {{"status", status}};
   const Json& last = kube::find_condition(whole, diagnosis::kNeedsAttention);
   kube::Condition condition{diagnosis::kNeedsAttention, "False", "NothingFound", ""};
-  if (attention && !attention->empty()) {
-    condition = {condition.type, "True", attention->front().reason, diagnosis::condition_message(*attention)};
-  } else if (last.empty() || !attention) {
+  if (!attention) return;
+  if (const auto& findings = attention->findings; !findings.empty()) {
+    condition = {condition.type, "True", findings.front().reason, diagnosis::condition_message(findings)};
+  } else if (attention->has_too_many_topics) {
+    condition = {condition.type, "Unknown", "TooManyTopics",
+                 "The cluster has too many topics for the operator to check its partitions, consumer groups "
+                 "and traffic. To check them, run 'kubectl penstock doctor'."};
+  } else if (last.empty()) {
     return;
   }
   kube::set_condition(status["conditions"], condition, generation, kube::rfc3339(wall_ms));

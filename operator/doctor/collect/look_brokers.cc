@@ -1,6 +1,7 @@
 // Who the brokers are, whether they answer, who leads the metadata quorum, and what their metrics say.
 #include <algorithm>
 
+#include "base/config_text.h"
 #include "base/net/http_client.h"
 #include "kafka/client/messages.h"
 #include "kafka/error_codes.h"
@@ -135,7 +136,7 @@ aio::Task<> Look::read_broker_configs(std::int32_t id) {
       {"process.roles", "controller.quorum.bootstrap.servers", "controller.quorum.voters",
        "leader.replication.throttled.rate", "follower.replication.throttled.rate", "penstock.admin.listener",
        "penstock.monitor.listener", "penstock.restore.required", "penstock.restore.running",
-       "penstock.restore.completed"}};
+       "penstock.restore.completed", "auto.leader.rebalance.enable"}};
   auto answer = co_await ask(node.link, view::configs_request(query), what);
   if (!answer) co_return;
   const view::Configs configs = view::to_configs(query, std::move(*answer)).front();
@@ -145,6 +146,7 @@ aio::Task<> Look::read_broker_configs(std::int32_t id) {
   for (const view::Config& config : configs.configs)
     broker.config_sources[config.name] = static_cast<std::int8_t>(config.source);
   broker.is_controller = configs.text("process.roles").contains("controller");
+  broker.elects_leaders = !base::is_same_config_value(configs.text("auto.leader.rebalance.enable"), "false");
   broker.leader_rate = rate_of(configs.number("leader.replication.throttled.rate"));
   broker.follower_rate = rate_of(configs.number("follower.replication.throttled.rate"));
   const std::string restoring = configs.text("penstock.restore.running");
@@ -214,7 +216,13 @@ aio::Task<> Look::read_metrics_of(std::int32_t id) {
     if (!text) continue;
     diagnosis::Gauges gauges = diagnosis::read_gauges(*text, asked_ms, reactor_.wall_ms());
     if (gauges.node_id != id || gauges.cluster_id != cluster_id) continue;
-    // This part waits for every reactor, so a broker that hangs must not lose the other part with it.
+    // These parts wait for every reactor, so a broker that hangs must not lose the first part with them.
+    if (node.link) {
+      const auto requests = co_await scrape(monitor, "requests");
+      gauges.reactors_read_ms = reactor_.wall_ms();
+      if (requests) gauges.reactor_cpu_seconds = diagnosis::read_gauges(*requests, 0, 0).reactor_cpu_seconds;
+      if (!requests) miss("CPU saturation", fmt::format("broker {}: {}", id, requests.error().what()));
+    }
     if (node.link && facts_.brokers.size() > 1) {
       const auto topics = co_await scrape(monitor, "topics");
       if (topics) gauges.acks_one_batches = diagnosis::read_gauges(*topics, 0, 0).acks_one_batches;

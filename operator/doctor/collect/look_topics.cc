@@ -35,16 +35,18 @@ PartitionFacts* Look::partition(const std::string& topic, std::int32_t index) {
 }
 
 aio::Task<> Look::list_topics() {
+  const auto skip_topics = [this] {
+    facts_.has_too_many_topics = true;
+    for (const char* what : {diagnosis::kTopicsCheck, "the traffic of clients and brokers"})
+      miss(what, fmt::format("the cluster has more than the limit of {} topics", options_.topics_max));
+  };
   for (const auto& [id, broker] : facts_.brokers) {
     if (broker.gauges && std::cmp_greater(broker.gauges->topics, options_.topics_max))
-      co_return miss(diagnosis::kTopicsCheck,
-                     fmt::format("the cluster has more than the limit of {} topics", options_.topics_max));
+      co_return skip_topics();
   }
   auto metadata = co_await ask(guide_, view::metadata_request({}), diagnosis::kTopicsCheck);
   if (!metadata) co_return;
-  if (metadata->topics.size() > options_.topics_max)
-    co_return miss(diagnosis::kTopicsCheck,
-                   fmt::format("the cluster has more than the limit of {} topics", options_.topics_max));
+  if (metadata->topics.size() > options_.topics_max) co_return skip_topics();
   facts_.has_topics = true;
   view::Cluster cluster = view::to_cluster(std::move(*metadata));
   for (const view::Broker& broker : cluster.brokers) {

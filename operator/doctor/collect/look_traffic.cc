@@ -8,10 +8,9 @@ void Look::take_traffic(std::int32_t id, kafka::DescribeLogDirsResponse::BrokerT
   std::vector<view::ClientTraffic> clients;
   clients.reserve(report.clients.size());
   for (auto& row : report.clients)
-    clients.push_back({std::move(row.principal), std::move(row.client_id), {row.bytes_in, row.bytes_out}});
-  diagnosis::BrokerFacts& broker = facts_.brokers[id];
-  broker.top_producer = diagnosis::heaviest_client(clients, &view::TrafficRates::bytes_in);
-  broker.top_consumer = diagnosis::heaviest_client(clients, &view::TrafficRates::bytes_out);
+    clients.push_back(
+        {std::move(row.principal), std::move(row.client_id), {row.bytes_in, row.bytes_out, row.requests}});
+  facts_.brokers[id].heaviest_clients = diagnosis::heaviest_clients(clients);
   view::BrokerTraffic& traffic = traffic_.brokers[id];
   traffic = {.time_ms = report.time_ms,
              .counting_since_ms = report.counting_since_ms,

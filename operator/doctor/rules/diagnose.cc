@@ -164,7 +164,8 @@ Report diagnose(const Facts& before, const Facts& now) {
       .groups = now.groups.size(),
       .findings = in_order(found.findings()),
       .left_out = found.left_out(),
-      .unseen = now.unseen};
+      .unseen = now.unseen,
+      .has_too_many_topics = now.has_too_many_topics};
   for (Unseen& unseen : report.unseen) {
     make_printable(unseen.what);
     make_printable(unseen.why);

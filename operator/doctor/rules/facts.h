@@ -86,6 +86,9 @@ struct Gauges {
   MirrorsMetrics mirrors{};
   AccountMetrics accounts{};
   std::map<std::string, double> limit_delay_seconds{};  // The key is a name from base/limit_delay.h.
+  // These are the CPU times of the reactors that serve clients, and the time at which they were read.
+  std::map<std::int32_t, double> reactor_cpu_seconds{};
+  std::int64_t reactors_read_ms = -1;
 };
 
 struct DiskFacts {
@@ -99,20 +102,20 @@ struct DiskFacts {
   std::int64_t largest_partition_bytes = 0;  // Of that topic.
 };
 
-// The client with the most bytes in one direction on a broker. A quota applies to a user, so the client IDs
+// The client that causes the most load of one kind on a broker. A quota applies to a user, so the client IDs
 // of an authenticated user count as one client.
 struct HeaviestClient {
   static constexpr std::string_view kAnonymous = "User:ANONYMOUS";
 
   std::string principal{};
   std::string client_id{};  // This is the busiest one of an authenticated user.
-  double bytes_per_second = 0;
-  double total_bytes_per_second = 0;  // This covers all of the broker's clients.
+  view::TrafficRates rates{};
+  view::TrafficRates total{};  // This covers all of the broker's clients.
 
   bool is_anonymous() const { return principal == kAnonymous; }
 };
-HeaviestClient heaviest_client(const std::vector<view::ClientTraffic>& clients,
-                               double view::TrafficRates::* rate);
+enum class ClientLoad : std::uint8_t { kBytesIn, kBytesOut, kCpu };
+std::map<ClientLoad, HeaviestClient> heaviest_clients(const std::vector<view::ClientTraffic>& clients);
 
 struct BrokerFacts {
   bool is_fenced = false;           // Or not registered at all.
@@ -128,8 +131,8 @@ struct BrokerFacts {
   // These are the values of DescribeConfigs' config_source that need another command than a broker's own.
   enum ConfigSource : std::int8_t { kClusterDefault = 3, kStatic = 4 };
   std::map<std::string, std::int8_t> config_sources{};
-  HeaviestClient top_producer{};
-  HeaviestClient top_consumer{};
+  std::map<ClientLoad, HeaviestClient> heaviest_clients{};
+  bool elects_leaders = true;  // This is auto.leader.rebalance.enable.
 };
 
 struct QuorumFacts {
@@ -318,7 +321,8 @@ struct Facts {
   std::vector<Unseen> unseen;
   bool is_managed = false;  // An operator manages the cluster, even if `resource` could not be read.
   std::optional<UserLogin> user_login{};
-  bool has_topics = false;  // The list of topics was read, although it may be empty.
+  bool has_topics = false;           // The list of topics was read, although it may be empty.
+  bool has_too_many_topics = false;  // The topics, the groups and the traffic were therefore not read.
   // Brokers have replicas of these topics, but did not list them. They are new, deleted, or hidden by ACLs.
   std::set<std::string> unlisted_topics{};
   // It is empty unless every broker has counted its traffic for long enough.

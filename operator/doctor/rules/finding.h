@@ -51,7 +51,8 @@ struct Report {
   std::vector<Finding> findings;  // The cause of the worst first, each cause followed by what comes of it.
   std::size_t left_out = 0;       // Of one reason only the first few are told.
   std::vector<Unseen> unseen;
-  Verdict verdict{};  // The level also covers the findings.
+  Verdict verdict{};                 // The level also covers the findings.
+  bool has_too_many_topics = false;  // See Facts::has_too_many_topics.
 };
 
 }  // namespace penstock::diagnosis

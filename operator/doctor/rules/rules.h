@@ -67,6 +67,8 @@ void blame_broker(const Case& found, Finding& effect, std::int32_t broker);
 
 // Returns how to set spec.balancing.mode to Continuous. `purpose` begins the sentence.
 Remedy continuous_mode_remedy(const Case& found, const std::string& purpose);
+// Returns how to make the operator balance traffic if auto.leader.rebalance.enable is false.
+Remedy leader_elections_remedy(const Case& found);
 // Returns how to move replicas off a nearly full broker, if another broker has disk space for them.
 std::optional<Remedy> disk_relief_remedy(const Case& found, std::int32_t id);
 // Returns how to raise a replication throttle, if Penstock has set it for a rebalance.

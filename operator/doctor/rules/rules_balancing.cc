@@ -42,6 +42,15 @@ Remedy continuous_mode_remedy(const Case& found, const std::string& purpose) {
               R"( --type=merge -p '{"spec":{"balancing":{"mode":"Continuous"}}}')"};
 }
 
+Remedy leader_elections_remedy(const Case& found) {
+  return {
+      "The operator evens out traffic only in the mode Continuous, and only with "
+      "auto.leader.rebalance.enable. To set both, which causes a rolling restart",
+      kafka_cluster_command(found, "patch") +
+          R"( --type=merge -p '{"spec":{"balancing":{"mode":"Continuous"},)"
+          R"("config":{"auto.leader.rebalance.enable":null}}}')"};
+}
+
 void check_rebalance(Case& found) {
   if (!found.now.resource || found.now.resource->is_asleep) return;
   const BalancingStatus& status = found.now.resource->balancing;

@@ -67,6 +67,9 @@ void take_labelled(const Sample& sample, Gauges& gauges) {
     gauges.acks_one_batches[sample.label("topic")] = sample.count();
   } else if (sample.name == base::kLimitDelayMetric && gauges.limit_delay_seconds.size() < kListedMax) {
     gauges.limit_delay_seconds[sample.label("limit")] = sample.value;
+  } else if (sample.name == "penstock_reactor_cpu_seconds_total" && sample.number("reactor") >= 0 &&
+             gauges.reactor_cpu_seconds.size() < kListedMax) {
+    gauges.reactor_cpu_seconds[sample.number("reactor")] = sample.value;
   } else if (sample.name == "penstock_throttled_seconds" && gauges.throttled.size() < kListedMax) {
     gauges.throttled.push_back(
         {sample.label("quota"), sample.label("user"), sample.label("client"), sample.value});

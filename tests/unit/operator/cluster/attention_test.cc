@@ -19,18 +19,29 @@ TEST(Attention, ARollIsNoFindingThatLasts) {
 }
 
 TEST(Attention, TheConditionComesWithTheFirstFindingAndThenChangesOnlyWithThem) {
-  const std::vector<diagnosis::Finding> none;
+  const CheckupResult none;
   Json status = {{"conditions", Json::array()}};
   set_attention(status, none, 1, 1000);
   EXPECT_TRUE(status["conditions"].empty());
-  set_attention(status, std::vector{kDown}, 1, 2000);
+  set_attention(status, CheckupResult{{kDown}}, 1, 2000);
   EXPECT_EQ(status["conditions"][0]["reason"], "BrokerDown");
   const Json told = status;
-  set_attention(status, std::vector{kDown}, 1, 9000);
+  set_attention(status, CheckupResult{{kDown}}, 1, 9000);
   set_attention(status, std::nullopt, 1, 9000);
   EXPECT_EQ(status, told);
   set_attention(status, none, 1, 9000);
   EXPECT_EQ(status["conditions"][0]["status"], "False");
+}
+
+TEST(Attention, SkippedChecksAreUnknownAndDoNotHideAFinding) {
+  Json status = {{"conditions", Json::array()}};
+  set_attention(status, CheckupResult{.has_too_many_topics = true}, 1, 1000);
+  EXPECT_EQ(status["conditions"][0]["status"], "Unknown");
+  EXPECT_EQ(status["conditions"][0]["reason"], "TooManyTopics");
+  set_attention(status, CheckupResult{{kDown}, true}, 1, 2000);
+  EXPECT_EQ(status["conditions"][0]["reason"], "BrokerDown");
+  set_attention(status, CheckupResult{}, 1, 3000);
+  EXPECT_EQ(status["conditions"][0]["reason"], "NothingFound");
 }
 
 }  // namespace

@@ -247,9 +247,10 @@ class Rebalancer::Engine {
 
  private:
   aio::Task<TrafficReading> read_traffic(TopicAdmin& admin, const ClusterLayout& layout) {
-    const view::ClusterTraffic reports = co_await admin.describe_traffic(broker_ids_of(layout));
-    if (reactor_ == nullptr) co_return to_traffic_reading(reports);
-    co_return co_await aio::run_blocking(*reactor_, [&reports] { return to_traffic_reading(reports); });
+    view::ClusterTraffic reports = co_await admin.describe_traffic(broker_ids_of(layout));
+    if (reactor_ == nullptr) co_return to_traffic_reading(std::move(reports));
+    co_return co_await aio::run_blocking(*reactor_,
+                                         [&reports] { return to_traffic_reading(std::move(reports)); });
   }
 
   aio::Task<> update_traffic(TopicAdmin& admin, const ClusterLayout& layout, std::int64_t now_ms) {

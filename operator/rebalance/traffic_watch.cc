@@ -45,6 +45,33 @@ bool looks_quiet(const view::ClusterTraffic& reports) {
   return whole_rate(std::max(current, past)) < planner::kQuietClientBytesPerSecond;
 }
 
+// Returns whether the broker has received its replicas since it started. Only the brokers that were running
+// before can tell, because a restart also restarts a broker's own observation of its topics.
+bool is_new_broker(const view::BrokerTraffic& broker, const view::ClusterTraffic& reports) {
+  bool is_confirmed = false;
+  for (const auto& [id, other] : reports.brokers) {
+    if (other.counting_since_ms >= broker.counting_since_ms) continue;
+    for (const auto& [name, topic] : broker.topics) {
+      const auto shared = other.topics.find(name);
+      if (shared == other.topics.end() || !shared->second.observed_since_ms) continue;
+      if (*shared->second.observed_since_ms < broker.counting_since_ms) return false;
+      is_confirmed = true;
+    }
+  }
+  return is_confirmed;
+}
+
+// A new broker had no traffic before it started, so its short history lacks nothing.
+void complete_histories_of_new_brokers(view::ClusterTraffic& reports) {
+  std::vector<view::BrokerTraffic*> new_brokers;
+  std::int64_t earliest_ms = INT64_MAX;
+  for (auto& [id, report] : reports.brokers) {
+    earliest_ms = std::min(earliest_ms, report.counting_since_ms);
+    if (is_new_broker(report, reports)) new_brokers.push_back(&report);
+  }
+  for (view::BrokerTraffic* report : new_brokers) report->counting_since_ms = earliest_ms;
+}
+
 std::optional<std::int32_t> find_unreported_broker(const TrafficReading& reading,
                                                    const planner::Snapshot& snapshot) {
   for (const planner::Topic& topic : snapshot.topics) {
@@ -70,7 +97,7 @@ void set_partition_traffic(const TrafficReading& reading, planner::Snapshot& sna
 
 }  // namespace
 
-TrafficReading to_traffic_reading(const view::ClusterTraffic& reports) {
+TrafficReading to_traffic_reading(view::ClusterTraffic reports) {
   const bool is_uncounted = std::ranges::any_of(reports.gaps, [](const view::Gap& gap) {
     return gap.why.code() == base::Errc::kUnsupported || gap.why.code() == base::Errc::kPermissionDenied;
   });
@@ -80,6 +107,7 @@ TrafficReading to_traffic_reading(const view::ClusterTraffic& reports) {
     return {TrafficState::kUnknown, unreported_traffic_text(first.broker.value_or(-1))};
   }
   if (reports.brokers.empty()) return {};
+  complete_histories_of_new_brokers(reports);
   const auto sustained = view::sustained_traffic(reports);
   if (!sustained)
     return {looks_quiet(reports) ? TrafficState::kUnknownButQuiet : TrafficState::kUnknown,
@@ -158,9 +186,12 @@ planner::Plan TrafficWatch::plan(planner::Snapshot snapshot, planner::Options go
   }
   momentum_.is_scaling = momentum_.is_scaling || goals.momentum.is_scaling;
   goals.momentum = momentum_;
+  goals.hot_spots = hot_spots_;
 
   planner::Plan planned = planner::plan(snapshot, goals);
   momentum_ = planned.momentum;
+  // The end of a rebalance changes the status anyway, so its notes name all that is still hot.
+  hot_spots_ = momentum_.is_moving ? std::nullopt : std::optional(planned.hot_spots);
   leaders_due_.advance(planned.traffic_remedy >= TrafficRemedy::kLeaders, elapsed_ms, kLeaderRemedyDelayMs);
   copies_due_.advance(planned.traffic_remedy == TrafficRemedy::kCopies, elapsed_ms, kCopyRemedyDelayMs);
   // The momentum finishes a remedy that has started, and the next one waits again.

@@ -1,6 +1,6 @@
 // Supplies the planner with the traffic of a cluster, and remembers what successive plans need: how long a
-// remedy has been due, and the traffic before a lull. Losing that memory delays traffic balancing, and lets
-// count balancing proceed during a lull.
+// remedy has been due, what the notes have named, and the traffic before a lull. Losing that memory delays
+// traffic balancing, and lets count balancing proceed during a lull.
 //
 // Threads: one. It reads no clock and does no I/O.
 // Bounds: it keeps one reading, and a second one during a lull. Each has an entry for each busy partition.
@@ -38,7 +38,7 @@ struct TrafficReading {
 };
 
 // REQUIRES: the reports were read with their history.
-TrafficReading to_traffic_reading(const view::ClusterTraffic& reports);
+TrafficReading to_traffic_reading(view::ClusterTraffic reports);
 
 // The traffic stays unknown if a broker that has replicas has not reported, because its part is missing.
 void add_traffic(const TrafficReading& reading, planner::Snapshot& snapshot);
@@ -66,6 +66,7 @@ class TrafficWatch {
   std::shared_ptr<const TrafficReading> busy_;  // This is the latest reading that was not quiet.
   std::int64_t busy_at_ms_ = 0;
   planner::Momentum momentum_;
+  std::optional<planner::HotSpots> hot_spots_;
   DueTime leaders_due_;
   DueTime copies_due_;
   std::int64_t planned_at_ms_ = 0;

@@ -10,6 +10,8 @@ namespace penstock::planner {
 namespace {
 
 constexpr std::size_t kNamedBrokersMax = 10;
+// A new hot spot must exceed its threshold by this many percentage points. See Options::hot_spots.
+constexpr int kNewHotSpotMarginPercent = 10;
 
 // Returns whether the active brokers differ by at most one, for each topic and in total, in how often
 // `brokers_of` names them.
@@ -205,17 +207,39 @@ bool Notes::are_leaders_even(std::span<const int> leaders) const {
   return is_even(placement_, [&](int i) { return leaders.subspan(i, leaders[i] == kNoBroker ? 0 : 1); });
 }
 
-void Notes::explain_traffic(const TrafficMap& traffic, bool is_withheld) {
-  const int limit_percent = 100 + placement_.options.traffic_start_percent;
+HotSpots Notes::explain_traffic(const TrafficMap& traffic, bool is_withheld) {
+  const std::optional<HotSpots>& before = placement_.options.hot_spots;
+  const auto is_hot = [&](std::int64_t load, std::int64_t reference, bool is_new) {
+    const int percent = 100 + (is_new ? kNewHotSpotMarginPercent : 0);
+    return load > percent_of(reference, percent + placement_.options.traffic_start_percent) &&
+           traffic.client_bytes() >= percent_of(kBusyClientBytesPerSecond, percent);
+  };
+  HotSpots spots;
+  std::vector<int> hot_brokers;
   for (const int broker : placement_.active) {
-    if (traffic.load_of(broker) > percent_of(traffic.reference_of(broker), limit_percent))
-      add_broker(is_withheld ? NoteKind::kTrafficObserved : NoteKind::kHotBroker, Goal::kTrafficBalance,
-                 broker);
+    const std::int32_t id = placement_.brokers[broker].id;
+    if (!is_hot(traffic.load_of(broker), traffic.reference_of(broker),
+                before && !before->brokers.contains(id)))
+      continue;
+    spots.brokers.insert(id);
+    hot_brokers.push_back(broker);
   }
+  // A remedy with a marginal gain comes and goes, so it does not change the note about the same brokers back.
+  spots.is_stuck =
+      !is_withheld || (before && before->is_stuck && std::ranges::includes(before->brokers, spots.brokers));
+  for (const int broker : hot_brokers)
+    add_broker(spots.is_stuck ? NoteKind::kHotBroker : NoteKind::kTrafficObserved, Goal::kTrafficBalance,
+               broker);
   for (int i = 0; i < std::ssize(placement_.partitions); ++i) {
-    if (traffic.replica_bytes(i, traffic.leader_of(i)) > percent_of(traffic.share(), limit_percent))
-      add(NoteKind::kHotPartition, Goal::kTrafficBalance, placement_.partitions[i]);
+    const std::int64_t load = traffic.replica_bytes(i, traffic.leader_of(i));
+    if (load <= traffic.share()) continue;
+    const PlacedPartition& partition = placement_.partitions[i];
+    std::pair name(placement_.topics[partition.topic].source->name, partition.source->index);
+    if (!is_hot(load, traffic.share(), before && !before->partitions.contains(name))) continue;
+    spots.partitions.insert(std::move(name));
+    add(NoteKind::kHotPartition, Goal::kTrafficBalance, partition);
   }
+  return spots;
 }
 
 void Notes::explain_unknown_traffic(std::string_view gap, bool pauses_counts, std::span<const int> leaders) {

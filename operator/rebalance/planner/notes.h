@@ -31,7 +31,7 @@ class Notes {
   // Explains why the counts of replicas or preferred leaders still differ by more than one, if they do.
   void explain_imbalance(const CountObstacles& obstacles, std::span<const int> leaders);
   // Names the brokers that stay hot. `is_withheld` says that a remedy exists, but is not allowed yet.
-  void explain_traffic(const TrafficMap& traffic, bool is_withheld);
+  HotSpots explain_traffic(const TrafficMap& traffic, bool is_withheld);
   // `gap` must outlive this object. If `pauses_counts`, a second note says whether uneven counts are waiting.
   void explain_unknown_traffic(std::string_view gap, bool pauses_counts, std::span<const int> leaders);
 

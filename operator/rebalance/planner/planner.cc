@@ -215,7 +215,8 @@ class Planning {
   void explain() {
     obstacles_.is_cut_short = replica_budget_.is_cut_short || leader_budget_.is_cut_short;
     if (options_.balance_counts) notes_.explain_imbalance(obstacles_, leaders_);
-    if (traffic_ && options_.balance_traffic) notes_.explain_traffic(*traffic_, is_remedy_withheld_);
+    if (traffic_ && options_.balance_traffic)
+      hot_spots_ = notes_.explain_traffic(*traffic_, is_remedy_withheld_);
     if (snapshot_.traffic == TrafficState::kUnknown || snapshot_.traffic == TrafficState::kUnknownButQuiet)
       notes_.explain_unknown_traffic(snapshot_.traffic_gap, pauses_counts_, leaders_);
   }
@@ -223,6 +224,7 @@ class Planning {
   Plan finish() {
     Plan result = build_plan(snapshot_, placement_, initial_, leaders_, notes_);
     result.traffic_remedy = remedy_;
+    result.hot_spots = std::move(hot_spots_);
     momentum_.is_moving = true;
     if (!result.moves.empty() || (options_.momentum.is_moving && has_running_move(placement_)))
       result.momentum = momentum_;
@@ -257,6 +259,7 @@ class Planning {
   bool pauses_counts_ = false;
   TrafficRemedy remedy_ = TrafficRemedy::kNone;
   bool is_remedy_withheld_ = false;
+  HotSpots hot_spots_;
   std::vector<int> leaders_before_traffic_;
   std::vector<Goal> goals_before_traffic_;
 };

@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -111,6 +112,13 @@ struct Momentum {
   TrafficRemedy traffic = TrafficRemedy::kNone;
 };
 
+// What the traffic notes of a plan name.
+struct HotSpots {
+  std::set<std::int32_t> brokers;
+  bool is_stuck = false;  // The note about the brokers is kHotBroker rather than kTrafficObserved.
+  std::set<std::pair<std::string, std::int32_t>> partitions;
+};
+
 // Draining and replication factor changes are always enabled. The default enables nothing else.
 struct Options {
   bool balance_counts = false;  // Even out replicas and preferred leaders, per topic and in total.
@@ -144,6 +152,10 @@ struct Options {
   // A caller that waits for the gain to last lowers this meanwhile. See Plan::traffic_remedy.
   TrafficRemedy traffic_remedy_max = TrafficRemedy::kCopies;
   Momentum momentum;  // It is that of the previous plan.
+  // These are those of the previous plan. If they are set, the notes name another broker or partition only
+  // well above the threshold, so that noise in the measurements does not change them. No move depends on
+  // this.
+  std::optional<HotSpots> hot_spots;
   // Once disk space or traffic has ruled out a move, the search for even replica counts stops after about
   // this many steps, and the one for even leaders after half as many. A step examines one replica. If traffic
   // matters, both have half as many.
@@ -254,6 +266,7 @@ struct Plan {
   // This remedy would even out the traffic, whether or not Options::traffic_remedy_max allows it.
   TrafficRemedy traffic_remedy = TrafficRemedy::kNone;
   Momentum momentum;
+  HotSpots hot_spots;
 
   // Returns the note that says that uneven counts must wait until the traffic is known, or null.
   const Note* find_traffic_wait() const;

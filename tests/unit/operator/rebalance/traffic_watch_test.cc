@@ -144,6 +144,67 @@ TEST(TrafficWatch, NeitherRestartsNorALullRevertThePlacement) {
   EXPECT_EQ(loaded.changes_in(120), 0);
 }
 
+// Plans once a minute for two brokers with equal counts.
+class UnevenBrokers {
+ public:
+  // Broker 0 leads two partitions with this many percent of the mean each, and broker 1 has the rest.
+  std::string notes_at(int first_percent, int second_percent, bool is_excluded = true) {
+    planner::Snapshot cluster = planner::simulated::cluster_of(2);
+    planner::Topic& topic = add_topic(cluster, {{0}, {0}, {1}, {1}});
+    topic.is_excluded = is_excluded;
+    const int rest = 200 - first_percent - second_percent;
+    const int percents[] = {first_percent, second_percent, rest / 2, rest - rest / 2};
+    TrafficReading reading{.state = TrafficState::kKnown, .client_bytes = 200 * kMiB, .brokers = {0, 1}};
+    for (int i = 0; i < 4; ++i) reading.topics[topic.name][i].bytes_in = percents[i] * kMiB;
+    watch_.record(std::move(reading), now_ms_ += kMinuteMs);
+    std::string reasons;
+    for (const planner::Note& note :
+         watch_.plan(cluster, planner::Options::continuous(), true, now_ms_).notes)
+      reasons += planner::to_string(note.kind);
+    return reasons;
+  }
+
+ private:
+  TrafficWatch watch_;
+  std::int64_t now_ms_ = 0;
+};
+
+TEST(TrafficWatch, NoiseAtTheThresholdDoesNotChangeTheNotes) {
+  UnevenBrokers brokers;
+  for (const int percent : {58, 61, 57, 64}) EXPECT_EQ(brokers.notes_at(50, percent), "") << percent;
+  for (const int percent : {71, 61, 70, 60}) EXPECT_EQ(brokers.notes_at(50, percent), "HotBroker") << percent;
+  for (const int percent : {58, 61}) EXPECT_EQ(brokers.notes_at(50, percent), "") << percent;
+  for (const int percent : {108, 112}) EXPECT_EQ(brokers.notes_at(percent, 0), "") << percent;
+  for (const int percent : {121, 112}) EXPECT_EQ(brokers.notes_at(percent, 0), "HotPartition") << percent;
+  EXPECT_EQ(UnevenBrokers().notes_at(50, 61), "HotBroker") << "the first plan has no margin";
+}
+
+TEST(TrafficWatch, ARemedyThatComesAndGoesChangesTheNoteOnce) {
+  UnevenBrokers brokers;
+  EXPECT_EQ(brokers.notes_at(70, 70, false), "TrafficObserved");
+  for (const bool is_excluded : {true, false, true})
+    EXPECT_EQ(brokers.notes_at(70, 70, is_excluded), "HotBroker");
+}
+
+// This is the cluster that a second `penstock rebalance` finds after the first one was interrupted.
+TEST(TrafficReadings, AreKnownOnceANewBrokerHasReplicasButNotAfterARestart) {
+  constexpr std::int64_t kStartMs = 59 * kMinuteMs;
+  view::ClusterTraffic reports;
+  reports.brokers[0] = {.interval_ms = kMinuteMs, .history_end_ms = 60 * kMinuteMs};
+  reports.brokers[1] = {
+      .counting_since_ms = kStartMs, .interval_ms = kMinuteMs, .history_end_ms = 60 * kMinuteMs};
+  reports.brokers[0].topics["a"].partitions = {
+      {.rates = {.bytes_in = 1e6}, .history = {.bytes_in = std::vector<std::int64_t>(5, 60'000'000)}}};
+  reports.brokers[1].topics["a"].observed_since_ms = kStartMs + 1'000;
+  EXPECT_EQ(to_traffic_reading(reports).state, TrafficState::kUnknown) << "no older broker confirms it";
+  reports.brokers[0].topics["a"].observed_since_ms = kStartMs + 1'000;
+  reports.brokers[0].topics["b"].observed_since_ms = 0;
+  EXPECT_EQ(to_traffic_reading(reports).state, TrafficState::kKnown);
+  EXPECT_EQ(to_traffic_reading(reports).client_bytes, 1'000'000);
+  reports.brokers[1].topics["b"].observed_since_ms = kStartMs;
+  EXPECT_EQ(to_traffic_reading(reports).state, TrafficState::kUnknown) << "it had topic b before it started";
+}
+
 TEST(TrafficReadings, TellUncountedFromUnknownTraffic) {
   view::ClusterTraffic reports;
   reports.brokers[0] = {.counting_since_ms = 1, .interval_ms = kMinuteMs, .history_end_ms = kMinuteMs};

@@ -7,7 +7,9 @@
 #include "cli/framework/columns.h"
 #include "cli/framework/words.h"
 #include "cli/kube/names.h"
+#include "cli/rebalance/managed.h"
 #include "cli/view/users.h"
+#include "kafka/client/cluster.h"
 
 namespace penstock::cli {
 
@@ -67,16 +69,36 @@ Task<Result<Answer>> list_users(Asked asked) {
 }
 
 // ERRORS: there is no such user, or it is not known.
-Task<Result<view::Users>> read_named(Asked asked) {
+Task<Result<view::Users>> read_named(Asked asked, bool always_exists = false) {
   const std::string& name = asked.options.positional().front();
   view::Users found = co_await view::read_users(asked.admin, name);
+  if (always_exists && found.users.empty() && found.gaps.empty()) found.users.push_back({.name = name});
   if (!found.users.empty()) co_return found;
   co_return fail(found.gaps.empty() ? co_await no_such(asked.admin, "USER", name) : found.gaps.front().why);
 }
 
+Task<> add_default_quotas(Asked asked, const view::User& user, Answer& answer) {
+  json& rows = answer.json["users"][0]["defaultQuotas"];
+  // The user's own quotas decide which defaults apply.
+  if (std::ranges::count(answer.gaps, "quotas", &view::Gap::what) > 0) co_return;
+  const auto defaults = co_await view::read_default_quotas(asked.admin, user);
+  if (!defaults) co_return view::add_gap(answer.gaps, {"default quotas", {}, defaults.error()});
+  rows = json::object();
+  Columns table({"DEFAULT-QUOTA", "RATE", "APPLIES-TO"});
+  for (const auto& [key, quota] : *defaults) {
+    rows[key] = {{"rate", quota.rate}, {"perClientId", quota.is_per_client_id}};
+    table.add({key, fmt::format("{}", quota.rate),
+               quota.is_per_client_id ? "each client ID" : "all clients together"});
+  }
+  if (!defaults->empty()) answer.text += "\n" + table.text();
+}
+
 Task<Result<Answer>> describe_users(Asked asked) {
-  CO_TRY_ASSIGN(const view::Users found, co_await read_named(asked));
+  // Unauthenticated clients have this user even if no password, quota or ACL names it.
+  const bool always_exists = asked.options.positional().front() == "ANONYMOUS";
+  CO_TRY_ASSIGN(const view::Users found, co_await read_named(asked, always_exists));
   Answer answer = users_overview(found);
+  co_await add_default_quotas(asked, found.users[0], answer);
   Columns table({"PERMISSION", "OPERATION", "RESOURCE", "NAME", "PATTERN", "HOST"});
   for (const kafka::AclBinding& acl : found.users[0].acls) {
     table.add({std::string(acl_name(acl.permission)), std::string(acl_name(acl.operation)),
@@ -127,11 +149,26 @@ Task<Result<Answer>> set_password(Asked asked, std::string password, bool is_new
   co_return answer;
 }
 
+Task<bool> has_operator(Asked asked) {
+  const view::ClusterQuery only_brokers{.topics = Names(), .patience = asked.patience};
+  const auto cluster = co_await view::read_cluster(asked.admin, only_brokers);
+  if (!cluster) co_return false;
+  const auto broker = std::ranges::find_if_not(cluster->brokers, &view::Broker::is_down);
+  if (broker == cluster->brokers.end()) co_return false;
+  co_return (co_await is_managed_by_operator(asked.admin, broker->id, asked.patience)).value_or(false);
+}
+
 Task<Result<Answer>> limit(Asked asked, base::Properties to_set, Names to_delete) {
   const std::string& name = asked.options.positional().front();
   CO_TRY(co_await alter(asked, to_set, to_delete));
-  co_return Answer{fmt::format("Updated the quotas of user {}.\n", name),
-                   {{"name", name}, {"set", to_set}, {"unset", to_delete}}};
+  Answer answer{fmt::format("Updated the quotas of user {}.\n", name),
+                {{"name", name}, {"set", to_set}, {"unset", to_delete}}};
+  if (co_await has_operator(asked)) {
+    answer.hint =
+        "If this user has a KafkaUser, the operator reverts the change. Set spec.quotas of the "
+        "KafkaUser instead.";
+  }
+  co_return answer;
 }
 
 // What denies stays: a certificate or a token may still let the user in.
@@ -214,7 +251,7 @@ constexpr OptionSpec kPasswordOptions[] = {
 constexpr Verb kUsersVerbs[] = {
     {"list", "", "List users that have a password, quotas or ACLs.", "", kShowOptions,
      [](const Options& options) { return run_answer(options, "reading users", list_users); }},
-    {"describe", "USER", "Show a user's SCRAM mechanisms, quotas and ACLs.",
+    {"describe", "USER", "Show a user's SCRAM mechanisms, quotas, default quotas and ACLs.",
      "ACLs for the wildcard user * also apply to every user.", kShowOptions,
      [](const Options& options) { return run_answer(options, "reading users", describe_users); }},
     {"create", "NAME", "Create a user with a SCRAM-SHA-512 password.", "", kPasswordOptions,

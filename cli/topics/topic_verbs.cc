@@ -22,6 +22,7 @@
 #include "cli/view/top.h"
 #include "kafka/client/configs.h"
 #include "kafka/restore_configs.h"
+#include "kafka/system_topics.h"
 #include "operator/doctor/rules/cluster_state.h"
 
 namespace penstock::cli {
@@ -143,7 +144,7 @@ Task<Result<Answer>> list_topics_verb(Asked asked, TopicFilters filters) {
   std::vector<const view::Topic*> topics;
   for (const view::Topic& topic : cluster.topics) {
     // The brokers use these without a client or a KafkaTopic. Metadata does not mark the second as internal.
-    const bool is_of_brokers = topic.is_internal || topic.name == "__remote_log_metadata";
+    const bool is_of_brokers = topic.is_internal || topic.name == kafka::kRemoteMetadataTopic;
     if ((is_filtered && is_of_brokers) || managed.contains(topic.name)) continue;
     if (is_selected_by_name_and_health(topic, asked.options)) topics.push_back(&topic);
   }

@@ -12,6 +12,7 @@
 #include "kafka/client/asking.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
+#include "kafka/system_topics.h"
 
 namespace penstock::view {
 
@@ -129,6 +130,12 @@ Json top_broker_json(const TopBroker& broker, bool has_zones) {
   return json;
 }
 
+// The topic need not exist.
+aio::Task<bool> may_describe_offsets_topic(kafka::AdminClient& admin) {
+  const auto topic = co_await describe_topic(admin, std::string(kafka::kOffsetsTopic));
+  co_return topic.has_value() || topic.error().code() == base::Errc::kNotFound;
+}
+
 }  // namespace
 
 base::Result<TopOrder> parse_top_order(std::string_view name) {
@@ -159,9 +166,10 @@ std::vector<std::string> Top::notes() const {
 Top rank_traffic(const std::vector<Broker>& brokers, const ClusterTraffic& traffic, bool sees_all_users,
                  const TopQuery& query) {
   Top top{.has_report = !traffic.brokers.empty(), .may_hide_users = !sees_all_users, .gaps = traffic.gaps};
-  // Whoever sees this topic usually sees all. A request for it would be logged as denied on each refresh.
-  top.may_hide_topics = std::ranges::none_of(
-      traffic.brokers, [](const auto& entry) { return entry.second.topics.contains("__consumer_offsets"); });
+  // A user that sees this topic usually sees all.
+  top.may_hide_topics = std::ranges::none_of(traffic.brokers, [](const auto& entry) {
+    return entry.second.topics.contains(std::string(kafka::kOffsetsTopic));
+  });
   rank_brokers(brokers, traffic, query.order, top);
   rank_names(traffic, query, top);
   return top;
@@ -175,10 +183,14 @@ aio::Task<base::Result<Top>> read_top(kafka::AdminClient& admin, TopQuery query)
   kafka::DescribeClusterRequest request;
   request.include_cluster_authorized_operations = true;
   const auto allowed = co_await ask(admin, kAnyBroker, request, query.patience);
-  const bool sees_all_users =
-      allowed && is_allowed(allowed->cluster_authorized_operations, Operation::kDescribeConfigs);
-  co_return rank_traffic(cluster.brokers, co_await read_current_traffic(admin, cluster), sees_all_users,
-                         query);
+  const std::int32_t operations = allowed ? allowed->cluster_authorized_operations : 0;
+  Top top = rank_traffic(cluster.brokers, co_await read_current_traffic(admin, cluster),
+                         is_allowed(operations, Operation::kDescribeConfigs), query);
+  // The offsets topic does not exist before the first consumer group. Only an administrator requests it,
+  // because the brokers would log the request of most other users as denied on each refresh.
+  if (top.may_hide_topics && is_allowed(operations, Operation::kAlter))
+    top.may_hide_topics = !co_await may_describe_offsets_topic(admin);
+  co_return top;
 }
 
 aio::Task<ClusterTraffic> read_current_traffic(kafka::AdminClient& admin, const Cluster& cluster) {

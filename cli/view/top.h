@@ -1,7 +1,7 @@
 // Ranks the brokers, topics, partitions, users and clients of a cluster by their current traffic, for
 // `penstock top` and the console.
 //
-// Bounds:  three requests and one for each broker. The brokers bound the number of clients that they report.
+// Bounds:  four requests and one for each broker. The brokers bound the number of clients that they report.
 // Threads: values and pure functions; read_top() runs on the client's reactor.
 // Source:  docs/adr/0055-traffic.md.
 #pragma once

@@ -48,4 +48,23 @@ aio::Task<Users> read_users(kafka::AdminClient& admin, std::optional<std::string
   co_return found;
 }
 
+aio::Task<base::Result<std::map<std::string, DefaultQuota>>> read_default_quotas(kafka::AdminClient& admin,
+                                                                                 User user) {
+  // These are in Kafka's order of precedence. The user's own quotas rank between the first and the second.
+  const std::vector<kafka::QuotaOwner> owners = {{{"user", user.name}, {"client-id", ""}},
+                                                 {{"user", ""}, {"client-id", ""}},
+                                                 {{"user", ""}},
+                                                 {{"client-id", ""}}};
+  kafka::KafkaAccessAdmin access(admin);
+  std::map<std::string, DefaultQuota> defaults;
+  for (const kafka::QuotaOwner& owner : owners) {
+    CO_TRY_ASSIGN(auto rates, co_await access.describe_quotas(owner));
+    for (const auto& [key, rate] : rates[owner]) {
+      if (owner == owners.front() || !user.quotas.contains(key))
+        defaults.try_emplace(key, DefaultQuota{rate, owner.contains("client-id")});
+    }
+  }
+  co_return defaults;
+}
+
 }  // namespace penstock::view

@@ -3,6 +3,7 @@
 // Threads: values; read_users() on the client's reactor.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,5 +33,14 @@ struct Users {
 
 // One, or all.
 aio::Task<Users> read_users(kafka::AdminClient& admin, std::optional<std::string> name);
+
+struct DefaultQuota {
+  double rate = 0;
+  bool is_per_client_id = false;  // Otherwise all clients of the user share it.
+};
+// Returns, by name, the defaults that limit those clients of the user that have no quota for their client ID.
+// ERRORS: those of DescribeClientQuotas.
+aio::Task<base::Result<std::map<std::string, DefaultQuota>>> read_default_quotas(kafka::AdminClient& admin,
+                                                                                 User user);
 
 }  // namespace penstock::view

@@ -72,6 +72,7 @@ class TopTest(unittest.TestCase):
         top = wait_until(busy_top, 60, "the write and its replication are counted")
         self.assertEqual((top["partitions"][0]["topic"], top["users"][0]["principal"], top["complete"]), ("busy", "User:ANONYMOUS", True))
         self.assertGreater(top["crossZoneBytes"], 5000)
+        self.assertEqual(set(top["hidden"].values()), {False}, "nothing is hidden, although no consumer group has run yet")
         self.assertIsNone(top["clients"][0]["crossZoneBytes"], "the producer's zone is unknown")
 
         def unused():

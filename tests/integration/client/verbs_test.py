@@ -61,6 +61,40 @@ class Verbs(unittest.TestCase):
         self.do("consume", topic, "--group", group, "--from-beginning", "--max-messages", count)
 
 
+class Quotas(Verbs):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        # The commands recognize the operator's brokers by these two configs.
+        token = cls.directory / "token"
+        token.write_text("0123456789abcdef0123456789abcdef")
+        broker = penstock.Broker(cls.directory, {
+            "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LOOPBACK:PLAINTEXT",
+            "penstock.admin.token.file": token}).start()
+        cls.addClassCleanup(broker.stop)
+        cls.bootstrap = broker.bootstrap
+
+    def test_describe_shows_the_defaults_that_apply(self):
+        def wait_for_defaults(user, **expected):
+            def are_shown():
+                shown = self.do("users", "describe", user, "-o", "json")
+                defaults = json.loads(shown.stdout)["users"][0]["defaultQuotas"]
+                return {key: (one["rate"], one["perClientId"]) for key, one in defaults.items()} == expected
+            penstock.wait_until(are_shown, 30, f"the defaults of {user} are {expected}")
+
+        wait_for_defaults("ANONYMOUS")
+        self.do("kafka-configs", "--alter", "--user-defaults", "--add-config", "producer_byte_rate=1000,consumer_byte_rate=2000")
+        self.do("kafka-configs", "--alter", "--user", "ANONYMOUS", "--client-defaults", "--add-config", "producer_byte_rate=3000")
+        wait_for_defaults("ANONYMOUS", producer_byte_rate=(3000, True), consumer_byte_rate=(2000, False))
+        self.assertIn(["producer_byte_rate", "3000", "each", "client", "ID"], self.rows("users", "describe", "ANONYMOUS"))
+        self.do("users", "limit", "ANONYMOUS", "producer_byte_rate=4000", "consumer_byte_rate=4000")
+        wait_for_defaults("ANONYMOUS", producer_byte_rate=(3000, True))
+        self.assertIn("does not exist", self.refused("users", "describe", "nobody"))
+
+    def test_limit_says_that_the_operator_reverts_it(self):
+        self.assertIn("spec.quotas", self.do("users", "limit", "shop", "producer_byte_rate=1000").stderr)
+
+
 class OneBroker(Verbs):
     @classmethod
     def setUpClass(cls):
@@ -195,7 +229,7 @@ class OneBroker(Verbs):
         self.assertIn("users password shop", self.refused("users", "create", "shop"))
         self.do("acls", "--add", "--allow-principal", "User:shop", "--operation", "Read", "--topic", "mine")
         self.do("acls", "--add", "--deny-principal", "User:shop", "--operation", "Write", "--topic", "mine")
-        self.do("users", "limit", "shop", "producer_byte_rate=1000000")
+        self.assertNotIn("KafkaUser", self.do("users", "limit", "shop", "producer_byte_rate=1000000").stderr)
         penstock.wait_until(lambda: self.json("users", "describe", "shop")["users"][0]["quotas"], 30, "the quota is there")
         self.assertIn(["shop", "SCRAM-SHA-512", "2", "producer_byte_rate=1000000"], self.rows("users"))
         seen = self.json("topics", "list", *self.login("shop", password))

@@ -12,9 +12,9 @@ VERSIONS = {"botocore": "1.45.15", "confluent-kafka": "2.16.2", "kafka-python": 
 BUILD = pathlib.Path(__file__).resolve().parents[2] / "build"
 
 
-def installed(name, *command):
+def installed(name, *command, version=None):
     """Its folder, which `command` takes last."""
-    folder = BUILD / f"{name}-{VERSIONS[name]}"
+    folder = BUILD / f"{name}-{version or VERSIONS[name]}"
     folder.mkdir(parents=True, exist_ok=True)
     with open(folder / "installed", "a") as mark:
         fcntl.flock(mark, fcntl.LOCK_EX)  # Tests run side by side.
@@ -26,9 +26,10 @@ def installed(name, *command):
     return folder
 
 
-def of_python(name, *options):
-    """What PYTHONPATH is to name."""
-    return installed(name, sys.executable, "-m", "pip", "install", *options, f"{name}=={VERSIONS[name]}", "--target")
+def of_python(name, *options, version=None):
+    """Returns the folder for PYTHONPATH. The default version is that of VERSIONS."""
+    version = version or VERSIONS[name]
+    return installed(name, sys.executable, "-m", "pip", "install", *options, f"{name}=={version}", "--target", version=version)
 
 
 def confluent_serializers():

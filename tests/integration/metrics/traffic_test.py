@@ -1,21 +1,24 @@
 #!/usr/bin/env python3
 """A broker's account of its traffic: who sees which names, its bounds, and the times of use."""
+import pathlib
 import re
 import sys
 import tempfile
 import unittest
+import uuid
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import kafka_schema
+import kafka_wire
 from console import PASSWORDS, create_topics, fill_guarded, guarded_broker, produce, tell
-from penstock import kcat, metrics, wait_until
+from penstock import MEMORY_SCALE, kcat, metrics, metrics_text, wait_until
 from secure import Client
 
 
 class TrafficTest(unittest.TestCase):
     def setUp(self):
         directory = self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-traffic-"))
-        self.broker = guarded_broker(directory, {"penstock.traffic.interval.ms": 2400})
+        self.broker = guarded_broker(directory, {"penstock.traffic.interval.ms": 2400, "penstock.reactors": 2})
         self.addCleanup(self.broker.stop)
 
     def report(self):
@@ -56,6 +59,30 @@ class TrafficTest(unittest.TestCase):
             return found.get("heavy", 0) > 450 and found
         counted = wait_until(requests, 60, "the heaviest client has its requests")
         self.assertLessEqual(len(counted), 101)
+
+    def anonymous_megabytes(self):
+        status = pathlib.Path(f"/proc/{self.broker.process.pid}/status").read_text()
+        return int(re.search(r"RssAnon:\s+(\d+)", status)[1]) * 1024 / 1e6
+
+    def send_as(self, names, last):
+        """Sends a request with each client ID, then many as `last`. Returns the most anonymous memory that the broker had meanwhile."""
+        names, peak = names + [last] * 500, 0
+        clients = [self.enterContext(Client(self.broker.port)) for _ in range(4)]
+        for start in range(0, len(names), 500):
+            client = clients[start // 500 % len(clients)]
+            batch = names[start:start + 500]
+            client.send(b"".join(kafka_wire.request(kafka_wire.METADATA, 1, kafka_wire.array([]), client=name) for name in batch))
+            for _ in batch:
+                client.answer()
+            peak = max(peak, self.anonymous_megabytes())
+        wait_until(lambda: f'client_id="{last}"' in metrics_text(self.broker, "node"), 60, "the last requests are counted")
+        return max(peak, self.anonymous_megabytes())
+
+    def test_many_client_ids_take_little_memory(self):
+        before = self.send_as(["same"] * 2000, "warm")
+        added = self.send_as([str(uuid.UUID(int=number)) for number in range(100_000)], "last") - before
+        print(f"100,000 client IDs added {added:.1f} MB to {before:.1f} MB.", flush=True)
+        self.assertLess(added, 10 * MEMORY_SCALE)
 
     def test_times_of_use_survive_a_kill_and_are_unknown_after_corruption(self):
         create_topics(self.broker, ["idle", "used"])

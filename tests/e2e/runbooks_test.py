@@ -163,10 +163,20 @@ class RunbooksTest(ProductionTest):
             self.shell("seq 1000 | kubectl penstock produce shop.orders --kafka-user shop/shop.api")
             return re.search(r"(?m)^User:shop.api +[1-9]", self.shell(find))
         wait_until(is_found, READY_SECONDS, "top shows the user")
+        variants = re.findall(r"\| `(top [^`]+)` \|", "\n".join(lines))
+        self.assertEqual(len(variants), 4)
+        for variant in variants:
+            self.assertRegex(self.shell(f"kubectl penstock -n kafka {variant} --once"), "(?m)^(USER|TOPIC) ")
         self.assertRegex(self.shell(users), "(?m)^shop +shop.api")
         self.addCleanup(kubectl, "-n", "shop", "patch", "kafkauser", "shop.api", "--type=merge", "-p", '{"spec": {"quotas": null}}')
         self.shell(limit)
         wait_until(lambda: "producer_byte_rate=2097152" in self.shell(check), READY_SECONDS, "the quota is set")
+        # A broker measures the rate over 11 seconds, so these 30 MB exceed the quota.
+        self.shell("seq -f %010000g 3000 | kubectl penstock produce shop.orders --partition 0 --kafka-user shop/shop.api")
+        scrape = r'''exec 3<>/dev/tcp/$POD_IP/9404; printf "GET /metrics HTTP/1.0\r\n\r\n" >&3; cat <&3'''
+        throttled = [line for broker in range(3) for line in self.in_pod(scrape, f"demo-{broker}").stdout.splitlines()
+                     if line.startswith("penstock_throttled_seconds")]
+        self.assertIn('quota="producer_byte_rate",user="shop.api"', "".join(throttled))
         listed = self.shell(unused)
         self.assertRegex(listed, "(?m)^unmanaged ")
         self.assertNotRegex(listed, "(?m)^shop.orders ")

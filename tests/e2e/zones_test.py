@@ -9,7 +9,7 @@ import time
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
-from kubernetes import CLUSTER, NamespaceTest, kubectl, wait_until  # noqa: E402
+from kubernetes import CLUSTER, ONE_BROKER, READY_SECONDS, NamespaceTest, kubectl, wait_until  # noqa: E402
 
 ZONE = "topology.kubernetes.io/zone"
 OURS = "penstock.dev/e2e"
@@ -86,6 +86,54 @@ class ZonesTest(NamespaceTest):
         self.assertEqual(len(replicas), 24)
         self.assertEqual([pair for pair in replicas if racks[int(pair[0])] == racks[int(pair[1])]], [])
         self.assertEqual(self.uids(), before)
+
+
+class ClientZonesTest(NamespaceTest):
+    def add_node(self, name, zone, *cidrs):
+        """The Node has no kubelet, so it gets no pods."""
+        added = {**node(f"{self.namespace}-{name}", zone, self.namespace), "spec": {"podCIDRs": cidrs}}
+        kubectl("create", "-f", "-", stdin=json.dumps(added))
+
+    def wait_for_ranges(self, *expected):
+        def ranges():
+            described = self.in_pod("/opt/kafka/bin/kafka-configs.sh --describe --entity-type brokers --entity-default").stdout
+            found = re.search(r"penstock.client.zones=(\S+)", described)
+            return set(found[1].split(",")) if found else set()
+        wait_until(lambda: ranges() == set(expected), 2 * READY_SECONDS, lambda: f"the ranges are {expected}, but {ranges()}", 1)
+
+    def test_the_ranges_follow_the_pod_cidrs_of_the_nodes(self):
+        self.addCleanup(kubectl, "delete", "node", "-l", f"{OURS}={self.namespace}")
+        self.add_node("a1", "a", "10.1.0.0/24")
+        self.add_node("a2", "a", "10.1.1.0/24")
+        self.add_node("b1", "b", "10.2.0.0/24", "fd00:2::/64")
+        self.start_cluster(topic=False)
+        before = self.uids()
+        self.patch("kafkacluster", "demo", {"clientZones": {"fromPodCIDRs": True, "ranges": [{"cidr": "10.1.0.16/28", "zone": ""}]}})
+        self.wait_for_ranges("10.1.0.0/23=a", "10.1.0.16/28=", "10.2.0.0/24=b", "fd00:2::/64=b")
+        # The Node of tests/e2e/cluster has no pod CIDR.
+        wait_until(lambda: self.get("kafkacluster", "demo")["status"].get("clientZones") ==
+                   {"state": "Applied", "ranges": 4, "nodesWithoutRange": 1}, READY_SECONDS, "the status has the ranges")
+        self.add_node("c1", "c", "10.3.0.0/24")
+        kubectl("delete", "node", f"{self.namespace}-b1")
+        self.wait_for_ranges("10.1.0.0/23=a", "10.1.0.16/28=", "10.3.0.0/24=c")
+        self.patch("kafkacluster", "demo", {"clientZones": None})
+        self.wait_for_ranges()
+        self.assertEqual(self.uids(), before)
+
+    def test_the_api_server_accepts_only_valid_cidrs(self):
+        def apply(*cidrs):
+            zones = json.dumps({"ranges": [{"cidr": cidr, "zone": "a"} for cidr in cidrs]})
+            return self.apply(ONE_BROKER.replace("spec:", f"spec:\n  clientZones: {zones}"), "--dry-run=server", check=False)
+        accepted = apply("0.0.0.0/0", "10.0.0.0/19", "10.0.0.1/32", "::/0", "fd00::/64", "2001:DB8:0:0:0:0:0:1/128")
+        self.assertEqual((accepted.returncode, accepted.stderr), (0, ""))
+        for cidr in ("10.0.0.0", "10.0.0.0/33", "10.0.0.256/24", "010.0.0.0/8", "fd00::/129", "zone-a"):
+            with self.subTest(cidr):
+                self.assertIn("spec.clientZones.ranges[0].cidr: Invalid value", apply(cidr).stderr)
+        # These match the CRD's pattern, so only its format rejects them.
+        for cidr in ("fd00::1::/64", "fd00:1:2/64"):
+            with self.subTest(cidr):
+                self.assertIn("must be of type cidr", apply(cidr).stderr)
+        self.assertRegex(apply("10.0.0.0/8", "10.0.0.0/8").stderr, "Duplicate value|duplicate entries")
 
 
 if __name__ == "__main__":

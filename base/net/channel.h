@@ -23,6 +23,7 @@ struct IoStatus {
   std::size_t bytes = 0;
   bool would_block = false;
   bool is_closed = false;  // By the peer.
+  bool is_full = false;    // The socket took only a part of a file range, so the next write would block.
 };
 
 class Channel {
@@ -40,6 +41,8 @@ class Channel {
   virtual void shut_down_writes() {}
   // Sends a TCP reset, and discards unsent bytes. Call close() next.
   virtual void abort() {}
+  // Acknowledges the received bytes at once, because the peer may hold back the next ones until then.
+  virtual void acknowledge() {}
   // Sets whether this connection stays when its listener disconnects all clients but the spared ones.
   virtual void set_spared(bool /*is_spared*/) {}
   // Prepares the channel to move to another reactor, and drops its pending waits. Returns false, and changes

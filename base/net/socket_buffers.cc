@@ -23,6 +23,20 @@ constexpr std::size_t kUnsentBytesMax = 256 << 10;
 constexpr std::size_t kUnsentDivisor = 4;
 // No socket gets more than this fraction, so that those which become busy later find some left.
 constexpr std::size_t kSharesMin = 4;
+// A socket needs a larger receive buffer if it receives a sample within this many round trips, or within the
+// time. The smallest buffer allows a sample in about four round trips.
+constexpr std::size_t kSampleBytes = 2 * kReceiveBytesMin;
+constexpr int kSampleRoundTrips = 16;
+constexpr base::Duration kSampleTime = base::milliseconds(250);
+// The first sample of a burst includes the pause before it, so a single slow one shows nothing.
+constexpr int kSlowSamplesMax = 2;
+
+base::Duration round_trip_time(int descriptor) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
+  return base::microseconds(info.tcpi_rtt);
+}
 }  // namespace
 
 SocketBufferShare::SocketBufferShare(std::shared_ptr<SocketBufferBudget> budget, int descriptor,
@@ -33,6 +47,10 @@ SocketBufferShare::SocketBufferShare(std::shared_ptr<SocketBufferBudget> budget,
     limit_unsent_bytes(0);
   } else {
     set_frozen(true);
+    sample_began_at_ = budget_->clock.now();
+    // A new socket counts as fast. If its buffer limited the first round trips, the peer's congestion control
+    // would end its slow start, and take seconds to find the bandwidth.
+    samples_left_ = kSlowSamplesMax;
   }
 }
 
@@ -41,9 +59,20 @@ std::size_t SocketBufferShare::share_among(RecentCount& sockets) {
 }
 
 void SocketBufferShare::update() {
-  bytes_since_update_ = 0;
-  if (direction_ == Direction::kReceive) return limit_receive_buffer();
-  limit_unsent_bytes(share_among(budget_->senders) / kUnsentDivisor);
+  const std::size_t bytes = std::exchange(bytes_since_update_, 0);
+  if (direction_ == Direction::kSend)
+    return limit_unsent_bytes(share_among(budget_->senders) / kUnsentDivisor);
+  sample_bytes_ += bytes;
+  if (sample_bytes_ >= kSampleBytes) measure_demand();
+  limit_receive_buffer();
+}
+
+void SocketBufferShare::measure_demand() {
+  const base::MonoTime now = budget_->clock.now();
+  const auto samples = static_cast<int>(std::exchange(sample_bytes_, 0) / kSampleBytes);
+  const base::Duration time = (now - std::exchange(sample_began_at_, now)) / samples;
+  const bool is_fast = time <= kSampleTime || time <= kSampleRoundTrips * round_trip_time(descriptor_);
+  samples_left_ = is_fast ? kSlowSamplesMax : std::max(samples_left_ - 1, 0);
 }
 
 void SocketBufferShare::limit_unsent_bytes(std::size_t share) {
@@ -56,7 +85,7 @@ void SocketBufferShare::limit_receive_buffer() {
   socklen_t size = sizeof value;
   if (::getsockopt(descriptor_, SOL_SOCKET, SO_RCVBUF, &value, &size) != 0) return;
   const auto bytes = static_cast<std::size_t>(value);
-  const std::size_t both = share_among(budget_->receivers);
+  const std::size_t both = samples_left_ > 0 ? share_among(budget_->receivers) : 0;
   const std::size_t share = std::clamp(both - both / kUnsentDivisor, kReceiveBytesMin, kReceiveBytesMax);
   const std::size_t tuned_bytes_max = share / kGrowthFactor;
   set_frozen(bytes > tuned_bytes_max);

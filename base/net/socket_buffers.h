@@ -2,7 +2,8 @@
 //
 // The sockets that are transferring data share a budget equally. For sending, the share limits only the bytes
 // that are not yet sent, so it does not slow a distant peer. For receiving, the kernel tunes the buffer as
-// usual until it approaches the share. docs/adr/0047-request-admission.md explains the socket options.
+// usual until it approaches the share. A socket that the smallest receive buffer does not slow has no share.
+// docs/adr/0047-request-admission.md explains the socket options.
 //
 // Bounds: Every socket has a minimum, and its share changes only when it transfers data. The budget can
 // therefore be exceeded by many sockets, or by those that stalled while few others were busy.
@@ -46,6 +47,7 @@ class SocketBufferShare {
   std::size_t share_among(RecentCount& sockets);
   void update();
   void limit_unsent_bytes(std::size_t share);
+  void measure_demand();
   void limit_receive_buffer();
   void set_frozen(bool is_frozen);
   void set_option(int level, int option, std::size_t value) const;
@@ -57,6 +59,9 @@ class SocketBufferShare {
   bool is_frozen_ = false;         // The kernel may not grow the receive buffer.
   std::size_t applied_bytes_ = 0;  // This is the last size that was imposed, or 0.
   std::size_t bytes_since_update_ = 0;
+  base::MonoTime sample_began_at_{};
+  std::size_t sample_bytes_ = 0;
+  int samples_left_ = 0;  // The socket loses its share after this many slow samples.
 };
 
 }  // namespace penstock::net

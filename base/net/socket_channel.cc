@@ -1,5 +1,7 @@
 #include "base/net/socket_channel.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 
@@ -94,7 +96,9 @@ base::Result<IoStatus> SocketChannel::try_send_file(int descriptor, std::int64_t
     return base::fail(base::Errc::kIo,
                       fmt::format("send to {}: unexpected end of file at position {}", peer_host_, position));
   }
-  return status_of(sent, "send to", peer_host_, send_buffer_);
+  TRY_ASSIGN(IoStatus status, status_of(sent, "send to", peer_host_, send_buffer_));
+  status.is_full = sent > 0 && status.bytes < length;
+  return status;
 }
 
 void SocketChannel::wait_readable(std::function<void()> ready) { socket_.wait_readable(std::move(ready)); }
@@ -109,6 +113,11 @@ void SocketChannel::close() {
 void SocketChannel::shut_down_writes() { ::shutdown(socket_.descriptor(), SHUT_WR); }
 
 void SocketChannel::abort() { reset_connection(socket_.descriptor()); }
+
+void SocketChannel::acknowledge() {
+  const int is_enabled = 1;
+  (void)::setsockopt(socket_.descriptor(), IPPROTO_TCP, TCP_QUICKACK, &is_enabled, sizeof is_enabled);
+}
 
 bool SocketChannel::detach() {
   socket_.detach();

@@ -29,6 +29,7 @@ class SocketChannel final : public Channel {
   void close() override;
   void shut_down_writes() override;
   void abort() override;
+  void acknowledge() override;
   void set_spared(bool is_spared) override;
   bool detach() override;
   // REQUIRES: `reactor` is an AsioReactor.

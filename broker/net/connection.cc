@@ -172,6 +172,8 @@ void Connection::read_ready() {
   if (is_closed_) return;
   // An idle connection holds no buffer.
   in_.release_if_empty();
+  // With Nagle's algorithm, the rest of a request would wait 40 ms for the kernel's delayed acknowledgement.
+  if (in_.pending_bytes() > 0 && !held_) channel_->acknowledge();
   go_on();
 }
 
@@ -525,7 +527,8 @@ std::optional<std::size_t> Connection::write_some() {
   } else {
     set_active();
     if (!unsent_.is_empty()) unsent_.count_sent(*limits_.tally, out_.bytes(), last_.at);
-    return status->bytes;
+    if (!status->is_full) return status->bytes;
+    channel_->wait_writable(pause_writing());
   }
   return std::nullopt;
 }

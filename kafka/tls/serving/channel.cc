@@ -115,6 +115,7 @@ class TlsChannel final : public Channel {
 
   void shut_down_writes() override { inner_->shut_down_writes(); }
   void abort() override { inner_->abort(); }
+  void acknowledge() override { inner_->acknowledge(); }
   void set_spared(bool is_spared) override { inner_->set_spared(is_spared); }
 
   bool detach() override {

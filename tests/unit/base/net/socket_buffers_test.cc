@@ -105,8 +105,35 @@ TEST_F(SocketBuffers, ABufferGrowsAgainOnceTheOtherSocketsAreIdle) {
   receive(pair, 4 << 20);
   EXPECT_LE(receive_buffer_bytes(pair), 256U << 10);
   clock_.advance(base::seconds(5));
-  receive(pair, 128 << 10);
+  receive(pair, 1 << 20);
   EXPECT_GT(receive_buffer_bytes(pair), 256U << 10);
+}
+
+TEST_F(SocketBuffers, ANewClientTakesAShareBeforeItsFirstSample) {
+  connect(1);
+  Pair& pair = pairs_.front();
+  clock_.advance(base::seconds(5));
+  pair.client.non_blocking(false);
+  ASSERT_EQ(::send(pair.client.native_handle(), block_.data(), 64 << 10, 0), 64 << 10);
+  for (std::size_t received = 0; received < 64 << 10;)
+    received += pair.server->try_read(block_).value().bytes;
+  RecentCount::Member other;
+  EXPECT_EQ(budget_->receivers.update(other, clock_.now()), 2U);
+}
+
+TEST_F(SocketBuffers, LightClientsTakeNoShare) {
+  connect(40);
+  for (int round = 0; round < 20; ++round) {
+    clock_.advance(base::seconds(2));
+    for (Pair& pair : pairs_) {
+      ASSERT_EQ(::send(pair.client.native_handle(), block_.data(), 32 << 10, 0), 32 << 10);
+      for (std::size_t received = 0; received < 32 << 10;)
+        received += pair.server->try_read(block_).value().bytes;
+    }
+  }
+  RecentCount::Member busy;
+  EXPECT_EQ(budget_->receivers.update(busy, clock_.now()), 1U);
+  for (const Pair& pair : pairs_) EXPECT_LE(receive_buffer_bytes(pair), 256U << 10);
 }
 
 }  // namespace

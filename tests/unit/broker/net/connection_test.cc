@@ -103,6 +103,26 @@ TEST_F(Fixture, ALargeResponseLetsOtherWorkRunAndStaysInOrder) {
   EXPECT_TRUE(wire.to_client == expected + "<B>");
 }
 
+TEST_F(Fixture, AFileRangeThatFillsTheSocketWaitsWithoutAnotherWrite) {
+  send({"A"});
+  wire.write_room = 600;
+  sink.held["A"].set({.parts = {{.descriptor = 0, .length = 1000}}});
+  EXPECT_EQ(wire.writes, 1U);
+  wire.write_room = 600;
+  ASSERT_TRUE(wire.on_writable);
+  std::exchange(wire.on_writable, nullptr)();
+  EXPECT_EQ(wire.write_room, 200U);
+}
+
+TEST_F(Fixture, OnlyThePartOfARequestIsAcknowledgedAtOnce) {
+  send({"A"});
+  sink.answer("A");
+  EXPECT_EQ(wire.acknowledgements, 0U);
+  wire.to_server = std::string("\0\0\0\2B", 5);
+  send({});
+  EXPECT_EQ(wire.acknowledgements, 1U);
+}
+
 TEST_F(Fixture, SlowProduceRequestsRunOneAtATime) {
   const auto produce = [](char name) { return std::string(2, '\0') + name; };
   send({produce('a')});

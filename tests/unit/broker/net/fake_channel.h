@@ -20,6 +20,7 @@ struct FarEnd {
   bool is_movable = false;
   aio::Reactor* reactor = nullptr;  // The channel was last attached to it.
   std::size_t writes = 0;
+  std::size_t acknowledgements = 0;
   std::function<void()> on_readable;
   std::function<void()> on_writable;
 };
@@ -47,7 +48,12 @@ class FakeChannel final : public Channel {
     if (done == 0) return IoStatus{.would_block = true};
     return IoStatus{.bytes = done};
   }
-  base::Result<IoStatus> try_send_file(int, std::int64_t, std::size_t) override { return IoStatus{}; }
+  base::Result<IoStatus> try_send_file(int, std::int64_t, std::size_t length) override {
+    ++wire_.writes;
+    const std::size_t n = std::min(length, wire_.write_room);
+    wire_.write_room -= n;
+    return IoStatus{.bytes = n, .would_block = n == 0, .is_full = n < length};
+  }
   void wait_readable(std::function<void()> ready) override { wire_.on_readable = std::move(ready); }
   void wait_writable(std::function<void()> ready) override { wire_.on_writable = std::move(ready); }
   void close() override {
@@ -56,6 +62,7 @@ class FakeChannel final : public Channel {
     wire_.on_writable = nullptr;
   }
   void shut_down_writes() override { wire_.has_end_of_stream = true; }
+  void acknowledge() override { ++wire_.acknowledgements; }
   bool detach() override {
     if (wire_.is_movable) wire_.on_readable = wire_.on_writable = nullptr;
     return wire_.is_movable;

@@ -78,8 +78,7 @@ aio::Task<base::Result<>> restore_user(ClusterClient& cluster, const kafka::User
 aio::Task<base::Result<>> restore_quota(ClusterClient& cluster, const kafka::ClientQuotaRecord& quota) {
   const auto existing = cluster.image()->quotas();
   const auto entity = security::read_entity(quota.entity);
-  const auto found = entity ? existing->find(*entity) : existing->end();
-  if (found != existing->end() && found->second.contains(quota.key)) co_return base::Result<>{};
+  if (entity && existing->find(*entity, quota.key)) co_return base::Result<>{};
   kafka::AlterClientQuotasRequest request;
   auto& entry = request.entries.emplace_back();
   for (const auto& part : quota.entity)

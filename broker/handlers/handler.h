@@ -92,6 +92,12 @@ struct Reply {
   bool is_silent = false;   // Produce with acks=0: nothing is sent.
   bool must_close = false;  // The connection is closed in place of an answer.
   bool is_last = false;     // See net::Response::is_last.
+
+  std::size_t size() const {
+    std::size_t sum = bytes.size();
+    for (const kafka::RecordsPiece& piece : pieces) sum += piece.records.size();
+    return sum;
+  }
 };
 
 inline Reply silent_reply() {

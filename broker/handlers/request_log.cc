@@ -106,8 +106,7 @@ void RequestLog::end(const RequestContext& context, std::int32_t correlation_id,
   const RequestTrace& trace = *context.trace;
   const base::MonoTime now = context.reactor.now();
   if (trace.awaited_topic_ || !admit(now)) return;
-  std::size_t reply_bytes = reply.bytes.size();
-  for (const kafka::RecordsPiece& piece : reply.pieces) reply_bytes += piece.records.size();
+  const std::size_t reply_bytes = reply.size();
   std::string line = fmt::format("{} v{}{}{} host={} listener={} id={}", kafka::api_name(context.api_key),
                                  context.api_version, field("client", context.client_id.value_or("")),
                                  field("user", context.principal), context.client_host, context.listener_name,

@@ -39,13 +39,11 @@ base::Result<> ImageBuilder::apply(const kafka::ClientQuotaRecord& record) {
   if (!entity)
     return base::fail(base::Errc::kCorrupt, "invalid quota entity: expected a user, client-id or ip");
   security::QuotaTable& table = base::make_unique_for_change(image_.quotas_);
-  auto& values = table[*entity];
   if (record.remove) {
-    values.erase(record.key);
+    table.erase(*entity, record.key);
   } else {
-    values[record.key] = record.value;
+    table.set(*entity, record.key, record.value);
   }
-  if (values.empty()) table.erase(*entity);
   return {};
 }
 

@@ -79,7 +79,7 @@ base::Result<> take_configs(const Resource& resource, const Configs& configs, co
 }
 
 base::Result<> take_quotas(const security::QuotaTable& quotas, const Take& take) {
-  for (const auto& [entity, values] : quotas) {
+  for (const auto& [entity, values] : quotas.entries()) {
     for (const auto& [key, value] : values) {
       kafka::ClientQuotaRecord record{.key = key, .value = value};
       security::write_entity(entity, record.entity);

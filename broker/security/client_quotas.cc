@@ -59,14 +59,17 @@ void ClientQuotas::use(std::shared_ptr<const QuotaTable> table) {
   if (table == table_) return;
   table_.swap(table);
   has_any_ = !table_->empty();
-  if (table_->empty()) buckets_.clear();
+  if (table_->empty()) {
+    buckets_.clear();
+    waits_.clear();
+  }
   connection_rates_.clear();
-  for (const auto& [entity, values] : *table_) {
+  table_->for_each_address([this](const QuotaEntity& entity, const QuotaTable::Values& values) {
     const auto rate = values.find(kConnectionCreationRate);
-    if (!entity.ip || rate == values.end()) continue;
+    if (!entity.ip || rate == values.end()) return;
     const auto address = address_of(entity.ip->value_or(""));
     if (address || !*entity.ip) connection_rates_[address] = rate->second;
-  }
+  });
 }
 
 std::optional<Quota> ClientQuotas::find(Rate quota, Client client) const {
@@ -77,20 +80,25 @@ std::optional<Quota> ClientQuotas::find(Rate quota, Client client) const {
   return Quota{found->second, {.client_id = std::string(client.id)}};
 }
 
-ClientQuotas::Bucket* ClientQuotas::find_bucket(Rate quota, Client client, base::MonoTime now) {
+base::Hash128 ClientQuotas::hash_of(const Owner& owner) const {
+  const std::string text =
+      fmt::format("{} {} {}{}", std::to_underlying(owner.quota), owner.user.size(), owner.user, owner.id);
+  return base::keyed_hash(hash_key_, base::as_bytes(text));
+}
+
+ClientQuotas::Bucket* ClientQuotas::find_bucket(Rate quota, Client client, base::MonoTime now, Owner& owner) {
   if (now - swept_at_ >= kSweepEvery) {
     swept_at_ = now;
-    for (auto& [owner, bucket] : buckets_) fill(bucket, now);
-    std::erase_if(buckets_, [now](const auto& entry) {
-      return entry.second.used == 0 && now >= entry.second.told_until;
-    });
+    for (auto& [hash, bucket] : buckets_) fill(bucket, now);
+    std::erase_if(buckets_, [](const auto& entry) { return entry.second.used == 0; });
+    std::erase_if(waits_, [now](const auto& entry) { return now >= entry.second.told_until; });
   }
   const auto found = table_ ? find(quota, client) : std::nullopt;
   if (!found || !(found->rate > 0)) return nullptr;
-  Owner owner{quota, quota_name_text(found->account.user), quota_name_text(found->account.client_id)};
-  if (buckets_.size() >= kBucketsMax && !buckets_.contains(owner))
+  owner = {quota, quota_name_text(found->account.user), quota_name_text(found->account.client_id)};
+  if (buckets_.size() >= kBucketsMax && !buckets_.contains(hash_of(owner)))
     owner = {quota, "", fmt::format("<others at {}>", found->rate)};
-  Bucket& bucket = buckets_[std::move(owner)];
+  Bucket& bucket = buckets_[hash_of(owner)];
   fill(bucket, now);
   bucket.rate = found->rate;
   return &bucket;
@@ -103,7 +111,8 @@ double ClientQuotas::size_of(const Bucket& bucket) const {
 std::optional<base::Duration> ClientQuotas::take(Rate quota, Client client, double amount,
                                                  base::MonoTime now) {
   const std::lock_guard lock(mutex_);
-  Bucket* const bucket = find_bucket(quota, client, now);
+  Owner owner;
+  Bucket* const bucket = find_bucket(quota, client, now, owner);
   if (bucket == nullptr) return std::nullopt;
   fill(*bucket, now) += amount;
   bucket->used += amount;
@@ -117,14 +126,16 @@ std::optional<base::Duration> ClientQuotas::take(Rate quota, Client client, doub
     seconds = std::min<double>(seconds, config_.window_seconds());
     bucket->used = std::min(bucket->used, 2 * size_of(*bucket));
   }
-  bucket->wait = std::chrono::ceil<base::milliseconds>(Seconds(seconds));
-  bucket->told_until = now + bucket->wait + kToldFor;
-  return bucket->wait;
+  const base::Duration wait = std::chrono::ceil<base::milliseconds>(Seconds(seconds));
+  if (waits_.size() < kThrottledToldMax || waits_.contains(owner))
+    waits_[std::move(owner)] = {.time = wait, .told_until = now + wait + kToldFor};
+  return wait;
 }
 
 std::int32_t ClientQuotas::fetch_bytes_max(Client client, base::MonoTime now) {
   const std::lock_guard lock(mutex_);
-  const Bucket* const bucket = find_bucket(Rate::kFetch, client, now);
+  Owner owner;
+  const Bucket* const bucket = find_bucket(Rate::kFetch, client, now, owner);
   if (bucket == nullptr) return INT32_MAX;
   if (bucket->used > size_of(*bucket)) return 0;
   // What is left, or else one window's worth: then it flows evenly.
@@ -135,9 +146,8 @@ std::int32_t ClientQuotas::fetch_bytes_max(Client client, base::MonoTime now) {
 std::vector<ClientQuotas::Throttled> ClientQuotas::throttled(base::MonoTime now) const {
   const std::lock_guard lock(mutex_);
   std::vector<Throttled> found;
-  for (const auto& [owner, bucket] : buckets_) {
-    if (now < bucket.told_until) found.push_back({owner, bucket.wait});
-    if (found.size() == kThrottledToldMax) break;
+  for (const auto& [owner, wait] : waits_) {
+    if (now < wait.told_until) found.push_back({owner, wait.time});
   }
   return found;
 }

@@ -19,6 +19,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/keyed_hash.h"
 #include "broker/security/address_range.h"
 #include "broker/security/quota_config.h"
 #include "broker/security/quota_table.h"
@@ -53,6 +54,8 @@ class ClientQuotas {
   };
 
   explicit ClientQuotas(const QuotaConfig& config) : config_(config) {}
+  // With a random key, no client can choose a name that has another one's bucket. Set it before any request.
+  void set_hash_key(const base::Hash128& key) { hash_key_ = key; }
 
   void use(std::shared_ptr<const QuotaTable> table);
   bool has_any() const { return has_any_.load(std::memory_order_relaxed); }
@@ -70,24 +73,30 @@ class ClientQuotas {
     double rate = 0;
     double used = 0;
     base::MonoTime counted_at{};
-    base::Duration wait{};
-    base::MonoTime told_until{};
     // This ring has the usage in equal slices of the time that all quota windows span.
     std::array<double, 11> recent{};
   };
+  struct Wait {
+    base::Duration time{};
+    base::MonoTime told_until{};
+  };
 
   std::optional<Quota> find(Rate quota, Client client) const;
-  Bucket* find_bucket(Rate quota, Client client, base::MonoTime now);
+  // Sets `owner` unless it returns null.
+  Bucket* find_bucket(Rate quota, Client client, base::MonoTime now, Owner& owner);
+  base::Hash128 hash_of(const Owner& owner) const;
   // Pays off debt up to `now`, and returns the current slice.
   double& fill(Bucket& bucket, base::MonoTime now) const;
   double size_of(const Bucket& bucket) const;
 
   const QuotaConfig& config_;
+  base::Hash128 hash_key_;
   std::atomic<bool> has_any_ = false;
   mutable std::mutex mutex_;
   std::shared_ptr<const QuotaTable> table_;
   std::map<std::optional<AddressRange>, double> connection_rates_;  // nullopt: <default>.
-  std::map<Owner, Bucket> buckets_;
+  std::map<base::Hash128, Bucket> buckets_;  // The names of the owners would take most of the memory.
+  std::map<Owner, Wait> waits_;
   base::MonoTime swept_at_{};
 };
 

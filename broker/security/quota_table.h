@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/cow_map.h"
+
 namespace penstock::security {
 
 inline constexpr std::string_view kProducerByteRate = "producer_byte_rate";
@@ -29,7 +31,31 @@ struct QuotaEntity {
   friend auto operator<=>(const QuotaEntity&, const QuotaEntity&) = default;
 };
 
-using QuotaTable = std::map<QuotaEntity, std::map<std::string, double, std::less<>>>;
+// Copies share their entries, so neither a copy nor a change takes longer in a large table.
+class QuotaTable {
+ public:
+  using Values = std::map<std::string, double, std::less<>>;
+
+  bool empty() const { return clients_.empty() && addresses_.empty(); }
+  std::optional<double> find(const QuotaEntity& entity, std::string_view key) const;
+  void set(const QuotaEntity& entity, const std::string& key, double value);
+  void erase(const QuotaEntity& entity, const std::string& key);
+  // Returns all entities in ascending order.
+  std::map<QuotaEntity, Values> entries() const;
+  template <typename Visit>
+  void for_each_address(Visit visit) const {
+    addresses_.for_each(visit);
+  }
+
+ private:
+  struct Hash {
+    std::size_t operator()(const QuotaEntity& entity) const;
+  };
+  using Entities = base::CowMap<QuotaEntity, Values, Hash>;
+
+  Entities clients_;
+  Entities addresses_;
+};
 
 struct Quota {
   double rate = 0;

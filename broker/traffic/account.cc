@@ -1,5 +1,6 @@
 #include "broker/traffic/account.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/aio/sleep.h"
@@ -11,7 +12,17 @@ namespace {
 
 constexpr base::Logger traffic_log("traffic");
 
+// The reactors share the rows for clients, so that more cores take no more memory.
+std::size_t clients_per_tally(std::size_t lanes) {
+  constexpr std::size_t kClientsMin = 128;
+  return std::max(Tally::kClientsMax * 2 / std::max<std::size_t>(lanes, 2), kClientsMin);
+}
+
 }  // namespace
+
+Account::Account(Parts parts)
+    : parts_(std::move(parts)),
+      tallies_(parts_.lanes.size(), Tally(clients_per_tally(parts_.lanes.size()))) {}
 
 std::vector<Tally*> Account::tallies() {
   std::vector<Tally*> all;
@@ -55,11 +66,13 @@ aio::Task<> Account::tick(bool is_last) {
     taken.push_back(co_await aio::run_on(parts_.control, *parts_.lanes[i], take));
   }
   const std::int64_t now_ms = parts_.control.wall_ms();
+  std::vector<base::Uuid> busy_topics;
   const auto add = [&] {
     std::unique_lock lock(mutex_);
     BASE_ASSERT(ledger_.has_value(), "start() has created the ledger");
     ledger_->add_tick(std::exchange(taken, {}), *parts_.images.current(), parts_.self, now_ms);
     Totals totals = ledger_->totals();
+    busy_topics = ledger_->busy_topics();
     TopicUseTable& topic_use = ledger_->topic_use();
     if (!topic_use.is_save_due(now_ms) && (!is_last || topic_use.rows().empty())) return totals;
     const std::string text = topic_use.save(now_ms);
@@ -68,6 +81,7 @@ aio::Task<> Account::tick(bool is_last) {
     return totals;
   };
   totals_ = co_await aio::run_blocking(parts_.control, add);
+  busy_topics_ = std::move(busy_topics);
 }
 
 aio::Task<Report> Account::report(aio::Reactor& home, bool with_history) {

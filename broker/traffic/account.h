@@ -2,8 +2,8 @@
 // times of use if they have changed enough.
 //
 // Lifetime: await stop() before destruction, after the last request.
-// Threads:  start(), stop() and totals() run on the control reactor, and report() on any. The ledger is used
-//           only on the blocking pool.
+// Threads:  report() runs on any reactor, and the rest on the control reactor. The ledger is used only on the
+//           blocking pool.
 // Errors:   a file that cannot be read or written is logged, and the earlier use of topics is then unknown.
 #pragma once
 
@@ -11,6 +11,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/aio/cancel.h"
@@ -33,7 +34,7 @@ class Account {
     kafka::NodeId self;
     std::int64_t interval_ms = 0;
   };
-  explicit Account(Parts parts) : parts_(std::move(parts)), tallies_(parts_.lanes.size()) {}
+  explicit Account(Parts parts);
 
   // Returns the tally of each lane.
   std::vector<Tally*> tallies();
@@ -44,6 +45,8 @@ class Account {
   // Before start(), it returns a report without a time.
   aio::Task<Report> report(aio::Reactor& home, bool with_history);
   const Totals& totals() const { return totals_; }
+  // Returns Ledger::busy_topics() once after each tick, and otherwise nothing.
+  std::vector<base::Uuid> take_busy_topics() { return std::exchange(busy_topics_, {}); }
 
  private:
   aio::Task<> run();
@@ -56,6 +59,7 @@ class Account {
   const Parts parts_;
   std::vector<Tally> tallies_;
   Totals totals_;
+  std::vector<base::Uuid> busy_topics_;
   std::mutex mutex_;  // It guards ledger_.
   std::optional<Ledger> ledger_;
   bool is_running_ = false;

@@ -69,6 +69,21 @@ void Ledger::advance_intervals(std::int64_t now_ms) {
   std::erase_if(partitions_, [](const auto& entry) { return entry.second.is_empty(); });
 }
 
+std::vector<base::Uuid> Ledger::busy_topics() const {
+  constexpr std::int64_t kBusyMs = 600'000;
+  std::vector<std::pair<std::int64_t, base::Uuid>> by_age;
+  for (const auto& [id, row] : topic_use_.rows()) {
+    const std::int64_t used_ms = std::max(row.last_write_ms, row.last_read_ms);
+    const std::int64_t age_ms = tick_times_ms_[0] - used_ms;
+    if (used_ms != TopicUseTable::kNever && age_ms < kBusyMs) by_age.emplace_back(age_ms, id);
+  }
+  std::ranges::sort(by_age);
+  std::vector<base::Uuid> topics;
+  topics.reserve(by_age.size());
+  for (const auto& [age_ms, id] : by_age) topics.push_back(id);
+  return topics;
+}
+
 double Ledger::per_second(std::int64_t count) const {
   const std::int64_t window_ms =
       std::max(tick_times_ms_[0] - tick_times_ms_[2], interval_ms_ / kTicksPerInterval);

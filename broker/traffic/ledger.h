@@ -40,6 +40,8 @@ class Ledger {
 
   Report report(bool with_history) const;
   Totals totals() const { return {flow_totals_, clients_.totals()}; }
+  // Returns the topics whose records clients wrote or read in the last ten minutes, the most recent first.
+  std::vector<base::Uuid> busy_topics() const;
   TopicUseTable& topic_use() { return topic_use_; }
 
  private:

@@ -33,7 +33,7 @@ void Tally::count_client(std::string_view principal, std::string_view client_id,
   TallyCounts::Client& client = counts_.clients[key_];
   client.counts += counts;
   client.credit += counts.weight();
-  if (counts_.clients.size() > kClientsMax) evict_lighter_half();
+  if (counts_.clients.size() > clients_max_) evict_lighter_half();
 }
 
 // The remaining clients lose as much credit as the evicted ones had, so that a newcomer can catch up.

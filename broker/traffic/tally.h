@@ -73,8 +73,10 @@ struct TallyCounts {
 
 class alignas(64) Tally {
  public:
-  // A client with more than 2 / kClientsMax of the weight since the last take() always has a row.
   static constexpr std::size_t kClientsMax = 1024;
+
+  // A client with more than 2 / clients_max of the weight since the last take() always has a row.
+  explicit Tally(std::size_t clients_max = kClientsMax) : clients_max_(clients_max) {}
 
   void count_follower(const Flow& flow, const Counts& counts) { counts_.flows[flow] += counts; }
   // An empty principal is that of a client that has not authenticated.
@@ -88,6 +90,7 @@ class alignas(64) Tally {
  private:
   void evict_lighter_half();
 
+  std::size_t clients_max_;
   TallyCounts counts_;
   std::string key_;  // This is reused, so that a lookup allocates nothing.
 };

@@ -10,6 +10,7 @@
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
+#include "base/work.h"
 #include "broker/metadata/image_builder.h"
 #include "broker/metadata/min_isr.h"
 
@@ -19,12 +20,14 @@ namespace {
 
 // Of all that the image says, in whatever order it keeps it.
 std::size_t digest_of(const metadata::MetadataImage& image) {
+  const base::Work work_of_brokers = base::work_done;
   std::vector<std::string> records;
   (void)metadata::ImageBuilder::take_apart(image, [&](const metadata::Record& record) -> base::Result<> {
     TRY_ASSIGN(const base::Bytes bytes, metadata::encode_record(record));
     records.emplace_back(bytes.begin(), bytes.end());
     return {};
   });
+  base::work_done = work_of_brokers;
   std::ranges::sort(records);
   std::string all;
   for (const std::string& record : records) all += record;

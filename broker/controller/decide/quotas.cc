@@ -72,10 +72,9 @@ Refused change_quotas(const security::QuotaTable& table, const QuotaEntity& enti
     if (change.remove) continue;
     if (auto refused = check_value(entity, change)) return refused;
   }
-  const auto before = table.find(entity);
   for (const QuotaChange& change : changes) {
-    const bool is_set = before != table.end() && before->second.contains(change.key);
-    if (change.remove ? !is_set : is_set && before->second.at(change.key) == change.value) continue;
+    const std::optional<double> before = table.find(entity, change.key);
+    if (change.remove ? !before : before == change.value) continue;
     kafka::ClientQuotaRecord record{
         .key = change.key, .value = change.remove ? 0 : change.value, .remove = change.remove};
     security::write_entity(entity, record.entity);

@@ -65,7 +65,7 @@ aio::Task<DescribeClientQuotasResponse> handle_describe_client_quotas(RequestCon
   }
   response.entries.emplace();
   const auto quotas = context.services.images->current()->quotas();
-  for (const auto& [entity, values] : *quotas) {
+  for (const auto& [entity, values] : quotas->entries()) {
     if (!picks(request, entity)) continue;
     auto& entry = response.entries->emplace_back();
     security::write_entity(entity, entry.entity);

@@ -124,8 +124,7 @@ void locate_client(handlers::RequestContext& context, net::Session& session) {
 void count_request_traffic(const handlers::RequestContext& context, std::size_t request_bytes,
                            const handlers::Reply& reply) {
   if (context.traffic == nullptr) return;
-  std::size_t response_bytes = reply.bytes.size();
-  for (const kafka::RecordsPiece& piece : reply.pieces) response_bytes += piece.records.size();
+  const std::size_t response_bytes = reply.size();
   const auto counts = traffic::Counts::of_request(request_bytes, response_bytes, context.zone);
   if (context.is_of_follower && context.follower_id >= 0)
     return context.traffic->count_follower({context.follower_id, context.zone}, counts);
@@ -161,8 +160,7 @@ std::int16_t key_of(base::ByteSpan frame) {
 
 net::Response framed(kafka::ApiKey key, std::int16_t version, std::int32_t correlation_id,
                      handlers::Reply reply) {
-  std::size_t size = reply.bytes.size();
-  for (const kafka::RecordsPiece& piece : reply.pieces) size += piece.records.size();
+  const std::size_t size = reply.size();
   base::ByteWriter head;
   head.reserve(kHeadRoomBytes);
   head.write_int32(0);

@@ -78,11 +78,8 @@ Duration throttle(security::ClientQuotas& quotas, net::Session& session,
   if (wait) session.busy.emplace();
   const ApiKey key = context.api_key;
   if (key == ApiKey::kProduce) wait = std::max(wait, take(Rate::kProduce, request_bytes));
-  if (is_fetch(key)) {
-    std::size_t bytes = context.fetch_bytes_max == 0 ? 0 : reply.bytes.size();
-    for (const kafka::RecordsPiece& piece : reply.pieces) bytes += piece.records.size();
-    wait = std::max(wait, take(Rate::kFetch, bytes));
-  }
+  if (is_fetch(key))
+    wait = std::max(wait, take(Rate::kFetch, context.fetch_bytes_max == 0 ? 0 : reply.size()));
   auto ms = static_cast<std::int32_t>(wait.value_or(Duration::zero()) / base::milliseconds(1));
   const bool is_mutation =
       key == ApiKey::kCreateTopics || key == ApiKey::kCreatePartitions || key == ApiKey::kDeleteTopics;

@@ -50,6 +50,8 @@ base::Result<> SecuritySubsystem::read_keys() {
 }
 
 base::Result<> SecuritySubsystem::open() {
+  base::Random& random = node().environment->random();
+  quotas_.set_hash_key({.high = random.next(), .low = random.next()});
   node().services.authorizer = authorizer_.get();
   node().services.has_acls = authorizer_config_.has_acls();
   return {};

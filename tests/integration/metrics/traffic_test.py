@@ -11,7 +11,7 @@ sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import kafka_schema
 import kafka_wire
 from console import PASSWORDS, create_topics, fill_guarded, guarded_broker, produce, tell
-from penstock import MEMORY_SCALE, kcat, metrics, metrics_text, wait_until
+from penstock import BIN, MEMORY_SCALE, kcat, metrics, metrics_text, run, wait_until
 from secure import Client
 
 
@@ -79,6 +79,8 @@ class TrafficTest(unittest.TestCase):
         return max(peak, self.anonymous_megabytes())
 
     def test_many_client_ids_take_little_memory(self):
+        run([BIN / "kafka-configs", "--bootstrap-server", self.broker.bootstrap, "--alter", "--entity-type", "clients", "--entity-default",
+             "--add-config", "request_percentage=1000"])
         before = self.send_as(["same"] * 2000, "warm")
         added = self.send_as([str(uuid.UUID(int=number)) for number in range(100_000)], "last") - before
         print(f"100,000 client IDs added {added:.1f} MB to {before:.1f} MB.", flush=True)

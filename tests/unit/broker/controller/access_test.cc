@@ -67,7 +67,7 @@ TEST_F(Access, QuotasAreNumbersAndStayTheSameUntilOneChanges) {
   EXPECT_EQ(set_quota(1), ErrorCode::kNone);
   EXPECT_EQ(controller_.image().quotas(), before);
   set_quota(2);
-  EXPECT_NE(*controller_.image().quotas(), *before);
+  EXPECT_NE(controller_.image().quotas()->entries(), before->entries());
 }
 
 TEST_F(Access, ComesBackFromASnapshot) {
@@ -80,7 +80,7 @@ TEST_F(Access, ComesBackFromASnapshot) {
   ImageBuilder loaded;
   ASSERT_TRUE(ImageBuilder::take_apart(controller_.image(),
                                        [&](const Record& record) { return loaded.replay(record); }));
-  EXPECT_EQ(*loaded.image().quotas(), *controller_.image().quotas());
+  EXPECT_EQ(loaded.image().quotas()->entries(), controller_.image().quotas()->entries());
   ASSERT_NE(loaded.image().find_scram("a", kMechanism), nullptr);
   EXPECT_EQ(*loaded.image().find_scram("a", kMechanism),
             kafka::make_credential(kMechanism, salted, salt, 4096));

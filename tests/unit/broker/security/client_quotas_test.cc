@@ -10,7 +10,7 @@ const std::optional<QuotaName> kAny(std::in_place);
 
 struct ClientQuotasTest : ::testing::Test {
   void set(const QuotaEntity& entity, Rate rate, double value) {
-    table[entity][std::string(quota_name(rate))] = value;
+    table.set(entity, std::string(quota_name(rate)), value);
     quotas.use(std::make_shared<QuotaTable>(table));
   }
   auto produce(const std::string& user, const std::string& id, double bytes) {

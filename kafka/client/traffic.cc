@@ -36,28 +36,6 @@ BrokerTotals traffic_totals_of(const TrafficReport& report) {
   return totals;
 }
 
-BrokerTraffic to_broker_traffic(TrafficReport report) {
-  const auto time = [](std::int64_t ms) { return ms < 0 ? std::nullopt : std::optional(ms); };
-  BrokerTraffic traffic{.time_ms = report.time_ms,
-                        .counting_since_ms = report.counting_since_ms,
-                        .interval_ms = report.interval_ms,
-                        .history_end_ms = report.history_end_ms};
-  if (report.has_flows) traffic.totals = traffic_totals_of(report);
-  for (auto& row : report.clients)
-    traffic.clients.push_back({std::move(row.principal), std::move(row.client_id), traffic_rates_of(row)});
-  for (auto& row : report.topics) {
-    TopicTraffic& topic = traffic.topics[row.name];
-    topic = {row.topic_id, time(row.last_write_ms), time(row.last_read_ms), time(row.observed_since_ms), {}};
-    for (auto& one : row.partitions) {
-      topic.partitions.push_back({one.partition_index,
-                                  traffic_rates_of(one),
-                                  {std::move(one.bytes_in_history), std::move(one.leader_bytes_out_history),
-                                   std::move(one.zone_bytes_out_history)}});
-    }
-  }
-  return traffic;
-}
-
 aio::Task<> read_broker_traffic(kafka::AdminClient& admin, std::int32_t broker, bool with_history,
                                 ClusterTraffic& traffic) {
   kafka::DescribeLogDirsRequest request;
@@ -83,6 +61,28 @@ double median_rate(IntervalBytes bytes, std::int64_t interval_ms) {
 }
 
 }  // namespace
+
+BrokerTraffic to_broker_traffic(TrafficReport report) {
+  const auto time = [](std::int64_t ms) { return ms < 0 ? std::nullopt : std::optional(ms); };
+  BrokerTraffic traffic{.time_ms = report.time_ms,
+                        .counting_since_ms = report.counting_since_ms,
+                        .interval_ms = report.interval_ms,
+                        .history_end_ms = report.history_end_ms};
+  if (report.has_flows) traffic.totals = traffic_totals_of(report);
+  for (auto& row : report.clients)
+    traffic.clients.push_back({std::move(row.principal), std::move(row.client_id), traffic_rates_of(row)});
+  for (auto& row : report.topics) {
+    TopicTraffic& topic = traffic.topics[row.name];
+    topic = {row.topic_id, time(row.last_write_ms), time(row.last_read_ms), time(row.observed_since_ms), {}};
+    for (auto& one : row.partitions) {
+      topic.partitions.push_back({one.partition_index,
+                                  traffic_rates_of(one),
+                                  {std::move(one.bytes_in_history), std::move(one.leader_bytes_out_history),
+                                   std::move(one.zone_bytes_out_history)}});
+    }
+  }
+  return traffic;
+}
 
 TrafficRates& TrafficRates::operator+=(const TrafficRates& more) {
   bytes_in += more.bytes_in;

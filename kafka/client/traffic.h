@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "kafka/client/cluster.h"
+#include "kafka/messages/describe_log_dirs_response.h"
 
 namespace penstock::view {
 
@@ -82,6 +83,7 @@ struct ClusterTraffic {
 // Requests each broker's report once, and all at the same time.
 aio::Task<ClusterTraffic> read_traffic(kafka::AdminClient& admin, BrokerIds brokers,
                                        bool with_history = false);
+BrokerTraffic to_broker_traffic(kafka::DescribeLogDirsResponse::BrokerTraffic report);
 
 struct TopicUse {
   std::optional<std::int64_t> last_write_ms, last_read_ms;  // These are the latest that a broker has seen.

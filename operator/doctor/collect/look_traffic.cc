@@ -5,25 +5,9 @@ namespace penstock::examination {
 
 void Look::take_traffic(std::int32_t id, kafka::DescribeLogDirsResponse::BrokerTraffic report) {
   if (report.time_ms < 0 || report.interval_ms <= 0 || !report.has_flows) return;
-  std::vector<view::ClientTraffic> clients;
-  clients.reserve(report.clients.size());
-  for (auto& row : report.clients)
-    clients.push_back(
-        {std::move(row.principal), std::move(row.client_id), {row.bytes_in, row.bytes_out, row.requests}});
-  facts_.brokers[id].heaviest_clients = diagnosis::heaviest_clients(clients);
-  view::BrokerTraffic& traffic = traffic_.brokers[id];
-  traffic = {.time_ms = report.time_ms,
-             .counting_since_ms = report.counting_since_ms,
-             .interval_ms = report.interval_ms,
-             .history_end_ms = report.history_end_ms};
-  for (auto& topic : report.topics) {
-    for (auto& one : topic.partitions) {
-      traffic.topics[topic.name].partitions.push_back(
-          {.index = one.partition_index,
-           .history = {std::move(one.bytes_in_history), std::move(one.leader_bytes_out_history),
-                       std::move(one.zone_bytes_out_history)}});
-    }
-  }
+  view::BrokerTraffic& traffic = traffic_.brokers[id] = view::to_broker_traffic(std::move(report));
+  facts_.brokers[id].heaviest_clients = diagnosis::heaviest_clients(traffic.clients);
+  traffic.clients = {};
 }
 
 void Look::sum_traffic() {

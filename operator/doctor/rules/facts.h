@@ -64,6 +64,7 @@ struct Gauges {
   bool is_disk_full = false;
   bool are_keys_unusable = false;
   std::int64_t topics = 0;
+  std::int64_t replicas = 0;
   std::int64_t damaged_segments = 0;
   std::int64_t uncleanable_partitions = 0;
   std::int64_t unreadable_config_topics = 0;

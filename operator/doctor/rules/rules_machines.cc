@@ -10,6 +10,8 @@ namespace {
 
 constexpr std::int64_t kExpiresSoonMs = 7 * 86'400'000;
 constexpr std::int64_t kFilesPercent = 90;
+constexpr std::int64_t kTestedReplicasMax = 100'000;
+constexpr std::int64_t kReplicasPercent = 80;
 constexpr std::int64_t kClockOffMs = 5'000;
 
 Remedy renewal(const Case& found, const BrokerFacts& broker) {
@@ -78,6 +80,15 @@ void check_limits(Case& found) {
           fmt::format("{} of {} file descriptors are in use", gauges.open_files, gauges.open_files_max)};
       finding.remedies = {{"Raise the open file limit of the broker's process, then restart the broker",
                            "ulimit -n 1048576"}};
+    }
+    if (gauges.replicas >= kTestedReplicasMax / 100 * kReplicasPercent) {
+      Finding& finding =
+          found.add("TooManyPartitions", Severity::kWarning, broker_name(id),
+                    fmt::format("Broker {} is near or above the tested number of partitions", id));
+      finding.evidence = {fmt::format("It has {} partition replicas, and Penstock is tested with up to {}",
+                                      gauges.replicas, kTestedReplicasMax)};
+      finding.remedies = {{"Add brokers, or delete topics that are no longer used. To list those",
+                           found.ask("penstock topics list --unused 30d")}};
     }
     const Gauges* earlier = found.earlier_gauges(id);
     if (gauges.waiting_for_memory > 0 && earlier != nullptr && earlier->waiting_for_memory > 0) {

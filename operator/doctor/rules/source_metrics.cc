@@ -17,6 +17,7 @@ constexpr double kValueMax = 1e15;
 
 constexpr std::pair<std::string_view, std::int64_t Gauges::*> kCounts[] = {
     {"penstock_topics", &Gauges::topics},
+    {"kafka_server_replicamanager_partitioncount", &Gauges::replicas},
     {"penstock_damaged_segments", &Gauges::damaged_segments},
     {"penstock_uncleanable_partitions", &Gauges::uncleanable_partitions},
     {"penstock_unreadable_config_topics", &Gauges::unreadable_config_topics},

@@ -138,6 +138,13 @@ TEST_F(Diagnose, TellsOfLimitsThatAreMet) {
   EXPECT_EQ(look_twice(), (Reasons{"CleanerFails", "FilesRunOut", "RequestsWait"}));
 }
 
+TEST_F(Diagnose, WarnsBeforeABrokerReachesTheTestedNumberOfPartitions) {
+  facts.brokers[1].gauges = {.replicas = 79'999};
+  EXPECT_EQ(look(), Reasons{});
+  facts.brokers[1].gauges = {.replicas = 80'000};
+  EXPECT_EQ(look(), Reasons{"TooManyPartitions"});
+}
+
 TEST_F(Diagnose, ReportsAnUnreadableConfigByTopicOrElseByBroker) {
   facts.brokers[1].gauges = {.unreadable_config_topics = 1};
   ASSERT_EQ(look(), (Reasons{"TopicConfigUnreadable"}));

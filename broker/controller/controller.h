@@ -145,7 +145,7 @@ class Controller {
   std::optional<std::string> why_not_spared(kafka::NodeId broker) const;
   bool is_whole_cluster_stopping() const;
   bool must_wait_to_stop(const BrokerRegistration& broker, base::MonoTime now);
-  bool awaits_handovers(kafka::NodeId broker, bool only_marked);
+  bool awaits_handovers(const BrokerRegistration& broker, base::MonoTime stopping_since, bool only_marked);
   bool must_stop_last(kafka::NodeId broker, base::MonoTime now) const;
 
   const ControllerOptions options_;

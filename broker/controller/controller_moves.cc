@@ -21,7 +21,7 @@ bool has_no_leader(const Partition& partition) { return partition.leader == kNoL
 bool Controller::move(const Movement& movement, const Concerns& concerns, Records& records,
                       std::size_t most) {
   const TopicRules defaults = view().rules_of("");
-  return image().for_each_topic_from(look_from_, [&](const Topic& topic) {
+  return view().for_each_topic_busy_first(look_from_, [&](const Topic& topic) {
     std::optional<TopicRules> rules;
     for (std::int32_t i = 0; i < topic.partition_count(); ++i) {
       const Partition* partition = topic.partition(kafka::PartitionId(i));

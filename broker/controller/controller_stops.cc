@@ -42,23 +42,31 @@ bool Controller::must_wait_to_stop(const BrokerRegistration& broker, base::MonoT
   // If all brokers stop, waiting serves no client. It only keeps the records of marked partitions.
   const bool do_all_stop = is_whole_cluster_stopping();
   if (!do_all_stop && !is_granted && now < since + options_.stop_wait_max) return true;
-  if (!awaits_handovers(broker.id, /*only_marked=*/do_all_stop)) return false;
+  if (!awaits_handovers(broker, since, /*only_marked=*/do_all_stop)) return false;
   if (now < since + health::kShutdownHandoverTimeout) return true;
   log.warn("Leader handover from broker {} timed out during its shutdown; acks=1 records may be lost",
            broker.id);
   return false;
 }
 
-bool Controller::awaits_handovers(kafka::NodeId broker, bool only_marked) {
+// A broker that is shutting down has no lease. Its ISRs therefore have all that it acknowledged, except in
+// the partitions that it had marked by then, and in those where it is alone.
+bool Controller::awaits_handovers(const BrokerRegistration& broker, base::MonoTime stopping_since,
+                                  bool only_marked) {
+  const health::HealthTable& reports = demotions_.reports();
+  const bool are_marks_final = only_marked || reports.has_report_from_after(broker.id, stopping_since);
   bool is_deferred = false;
   image().for_each_topic([&](const Topic& topic) {
     for (std::int32_t i = 0; i < topic.partition_count(); ++i) {
       const Partition* partition = topic.partition(kafka::PartitionId(i));
-      if (partition == nullptr || partition->leader != broker.value()) continue;
+      if (partition == nullptr || partition->leader != broker.id.value()) continue;
+      const bool is_needed = reports.marks().may_be_marked(broker, topic.id, i, *partition) ||
+                             (!only_marked && partition->isr.size() == 1);
+      if (!is_needed && (are_marks_final || is_deferred)) continue;
       const PartitionChange change =
-          view().start_change(topic, {}, i, *partition, {.leaving = broker.value()});
-      if (only_marked && !demotions_.may_be_marked(image(), broker.value(), change)) continue;
-      if (demotions_.must_hand_over(image(), change)) is_deferred |= handovers_.defers_shutdown(change);
+          view().start_change(topic, {}, i, *partition, {.leaving = broker.id.value()});
+      if (demotions_.must_hand_over(image(), change))
+        is_deferred |= is_needed ? handovers_.defers_shutdown(change) : Handovers::has_successor(change);
     }
   });
   return is_deferred;

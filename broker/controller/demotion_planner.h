@@ -18,6 +18,7 @@ class DemotionPlanner {
   explicit DemotionPlanner(kafka::NodeId self) : self_(self), reports_(self) {}
 
   health::HealthTable& reports() { return reports_; }
+  const health::HealthTable& reports() const { return reports_; }
   const health::Causes& demoted() const { return demotions_.causes(); }
   const health::BrokerIds& on_probation() const { return demotions_.on_probation(); }
 

@@ -15,7 +15,6 @@ constexpr base::Duration kUnwantedHandoverLifetime = base::seconds(2);
 constexpr base::Duration kSlowHandover = base::seconds(3);
 // A healthy leader removes a successor that does not catch up from the ISR. A demoted one may be unable to.
 constexpr base::Duration kHandoverTimeout = base::seconds(60);
-constexpr std::size_t kHandoversPerResponseMax = 2000;
 
 Ids possible_successors(const PartitionChange& change) {
   Ids ids = change.isr.empty() ? change.partition.elr : change.isr;
@@ -48,6 +47,8 @@ bool Handovers::defers_shutdown(const PartitionChange& change) {
   for (const std::int32_t id : successors) is_deferred &= defers(change, id);
   return is_deferred;
 }
+
+bool Handovers::has_successor(const PartitionChange& change) { return !possible_successors(change).empty(); }
 
 bool Handovers::prefer_ready(PartitionChange& change) const {
   const auto moves = by_leader_.find(kafka::NodeId(change.partition.leader));

@@ -22,6 +22,7 @@ namespace penstock::metadata {
 
 // Repeat a deferred decision after this time.
 inline constexpr base::Duration kHandoverRetryInterval = base::milliseconds(100);
+inline constexpr std::size_t kHandoversPerResponseMax = 2000;
 
 class Handovers {
  public:
@@ -31,6 +32,7 @@ class Handovers {
   bool defers(const PartitionChange& change, std::int32_t successor);
   // Does the same for a leader that is shutting down, for which any successor suffices.
   bool defers_shutdown(const PartitionChange& change);
+  static bool has_successor(const PartitionChange& change);
   // If any replica is ready to take over, this keeps the others from being elected and returns true.
   bool prefer_ready(PartitionChange& change) const;
   // Returns how often defers() has returned true. Compare it before and after a decision.

@@ -45,6 +45,10 @@ bool HealthTable::record(const Report& report, const metadata::MetadataImage& im
     std::erase_if(nodes_, [&](const auto& entry) {
       return !is_registered(entry.first, entry.second.report.incarnation_id, image);
     });
+    for (auto next = busy_topics_of_.begin(); next != busy_topics_of_.end();) {
+      if (const kafka::NodeId broker = next++->first; image.broker(broker) == nullptr)
+        set_busy_topics(broker, {});
+    }
   }
   Node& node = nodes_[id];
   if (node.report.node_id >= 0 && now - node.heard_at > kOwnPauseMin) node.unheard_at = now;
@@ -57,14 +61,34 @@ bool HealthTable::record(const Report& report, const metadata::MetadataImage& im
     other_heard_at_ = now;
   }
   marks_.record(report, image);
+  if (!report.busy_topics.empty() && report.busy_topics.size() <= kBusyTopicsMax)
+    set_busy_topics(id, report.busy_topics);
+  if (node.report.node_id >= 0) node.previous_heard_at = node.heard_at;
   node.report = report;
   node.report.marks = {};
+  node.report.busy_topics = {};
   node.heard_at = now;
   node.stalls.add(base::milliseconds(report.reactor_stall_ms), now);
   node.disk_waits.add(base::milliseconds(report.disk_wait_ms), now);
   if (report.write_latency_ms >= 0)
     node.write_latencies.add(base::milliseconds(report.write_latency_ms), now);
   return true;
+}
+
+void HealthTable::set_busy_topics(kafka::NodeId node, std::vector<base::Uuid> topics) {
+  for (const base::Uuid& topic : topics) ++busy_topics_[topic];
+  if (const auto previous = busy_topics_of_.extract(node)) {
+    for (const base::Uuid& topic : previous.mapped()) {
+      if (--busy_topics_.at(topic) == 0) busy_topics_.erase(topic);
+    }
+  }
+  if (!topics.empty()) busy_topics_of_.emplace(node, std::move(topics));
+}
+
+// A node sends a report only after the previous one has ended.
+bool HealthTable::has_report_from_after(kafka::NodeId node, base::MonoTime time) const {
+  const auto found = nodes_.find(node);
+  return found != nodes_.end() && found->second.previous_heard_at > time;
 }
 
 const HealthTable::Node* HealthTable::recent(kafka::NodeId node, base::MonoTime now) const {

@@ -29,6 +29,11 @@ class HealthTable {
 
   const MarkTable& marks() const { return marks_; }
 
+  // Returns the topics that any broker has last reported as busy, each with the number of those brokers.
+  const std::map<base::Uuid, int>& busy_topics() const { return busy_topics_; }
+  // Returns whether a report has arrived that the node sent after that time.
+  bool has_report_from_after(kafka::NodeId node, base::MonoTime time) const;
+
   // Returns the active brokers whose reports have stopped, for this voter's own report.
   std::vector<BrokerWait> silent_brokers(const metadata::MetadataImage& image, base::MonoTime now) const;
 
@@ -61,6 +66,7 @@ class HealthTable {
   struct Node {
     Report report{};
     base::MonoTime heard_at{};
+    base::MonoTime previous_heard_at = base::MonoTime::min();
     std::optional<base::MonoTime> unheard_at{};          // The node was last cut off from this voter then.
     base::MonoTime progress_at = base::MonoTime::min();  // A follower last received bytes from it then.
     RecentValues stalls{};
@@ -68,6 +74,7 @@ class HealthTable {
     RecentValues write_latencies{};
   };
 
+  void set_busy_topics(kafka::NodeId node, std::vector<base::Uuid> topics);
   const Node* recent(kafka::NodeId node, base::MonoTime now) const;
   bool has_reported(const metadata::BrokerRegistration& broker) const;
   // Returns how long this voter has been running without a pause.
@@ -78,6 +85,9 @@ class HealthTable {
   const kafka::NodeId self_;
   std::map<kafka::NodeId, Node> nodes_;
   MarkTable marks_;
+  // A broker's list outlasts its process, because its partitions move after it has gone.
+  std::map<kafka::NodeId, std::vector<base::Uuid>> busy_topics_of_;
+  std::map<base::Uuid, int> busy_topics_;
   std::optional<base::MonoTime> recorded_at_;
   base::MonoTime listening_since_{};
   std::optional<base::MonoTime> other_heard_at_;  // A report from another node last arrived then.

@@ -15,7 +15,8 @@
 
 namespace penstock::health {
 
-// WriteLatencyMs is the mean since the previous report, or -1 if the node has written nothing.
+// WriteLatencyMs is the mean since the previous report, or -1 if the node has written nothing. BusyTopics is
+// set only every few seconds, and an empty list leaves the previous one in effect.
 using Report = kafka::ApiVersionsRequest::HealthReport;
 using BrokerWait = kafka::ApiVersionsRequest::BrokerWait;
 using Response = kafka::ApiVersionsResponse;
@@ -28,6 +29,8 @@ inline constexpr base::Duration kReportedWaitMin = 2 * kReportInterval;
 inline constexpr base::Duration kHandoverPromise = base::seconds(10);
 // A broker gives up its controlled shutdown after 30 s, and then its partitions would have no leader.
 inline constexpr base::Duration kShutdownHandoverTimeout = base::seconds(27);
+
+inline constexpr std::size_t kBusyTopicsMax = 1024;
 
 inline std::int32_t to_ms(base::Duration time) {
   return base::saturating_cast<std::int32_t>(std::chrono::duration_cast<base::milliseconds>(time).count());

@@ -23,7 +23,11 @@ constexpr base::Duration kIntervalWhenIgnored = base::seconds(30);
 
 Reporter::Reporter(Parts parts) : parts_(std::move(parts)), stalls_(parts_.reactor) {
   stalls_.watch(parts_.control, [this] {
-    return [this, outlook = parts_.sink.outlook()]() mutable { outlook_ = std::move(outlook); };
+    auto topics = parts_.take_busy_topics ? parts_.take_busy_topics() : std::vector<base::Uuid>();
+    return [this, outlook = parts_.sink.outlook(), topics = std::move(topics)]() mutable {
+      outlook_ = std::move(outlook);
+      if (!topics.empty()) busy_topics_ = std::move(topics);
+    };
   });
   for (std::size_t lane = 0; lane < parts_.lanes.size(); ++lane) {
     stalls_.watch(*parts_.lanes[lane], [this, lane] {
@@ -108,6 +112,8 @@ Report Reporter::measure() {
     report.write_latency_ms = to_ms((disk_.write_time - before.write_time) / (disk_.writes - before.writes));
   report.is_disk_full = parts_.is_disk_full && parts_.is_disk_full();
   report.silent_brokers = std::exchange(outlook_.silent_brokers, {});
+  report.busy_topics = std::exchange(busy_topics_, {});
+  if (report.busy_topics.size() > kBusyTopicsMax) report.busy_topics.resize(kBusyTopicsMax);
   LaneReport lanes = std::exchange(lanes_, {});
   // A new active controller does not know when the shutdown began.
   report.can_hand_over =

@@ -49,6 +49,8 @@ class Reporter {
     std::function<base::DiskActivity()> disk_activity;
     // This must work while the lanes are blocked.
     std::function<void(bool spares_marked)> disconnect_clients;
+    // This runs on `control`, and is null unless the node is a broker.
+    std::function<std::vector<base::Uuid>()> take_busy_topics{};
     // The remaining parts are null unless the node is a broker. The functions run on `reactor`.
     PeerProber* prober = nullptr;
     std::function<kafka::Offset()> applied_offset{};
@@ -88,6 +90,7 @@ class Reporter {
   const Parts parts_;
   StallMonitor stalls_;
   ReportSink::Outlook outlook_;
+  std::vector<base::Uuid> busy_topics_;  // The next report takes them.
   QuorumContact contact_;
   LaneReport lanes_;
   std::mutex mutex_;  // It guards the latest response with handovers and its expiry, which the lanes read.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -237,9 +238,10 @@ aio::Task<std::vector<LogCleaner::Candidate>> LogCleaner::find_dirty_of(Partitio
                                                                         CleaningSchedule& schedule) const {
   std::vector<PartitionKey> keys = schedule.due(
       set.reactor().wall_ms(), [&set](const PartitionKey& key) { return set.find(key) == nullptr; });
-  for (const PartitionKey& key : set.keys(Sweep::kCleaner)) keys.push_back(key);
-  std::ranges::sort(keys);
-  keys.erase(std::ranges::unique(keys).begin(), keys.end());
+  const std::set<PartitionKey> due(keys.begin(), keys.end());
+  for (const PartitionKey& key : set.keys(Sweep::kCleaner)) {
+    if (!due.contains(key)) keys.push_back(key);
+  }
   SweepPace pace(set.reactor());
   std::vector<Candidate> found;
   for (const PartitionKey& key : keys) {

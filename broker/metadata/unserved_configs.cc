@@ -136,7 +136,6 @@ constexpr UnservedConfig kBrokerRows[] = {
     {"share.coordinator.threads", kThreads},
     {"share.coordinator.", kBounds},
     {"share.fetch.purgatory.purge.interval.requests", kBounds},
-    {"follower.fetch.last.tiered.offset.enable", "a new follower always copies the leader's local log"},
     {"remote.log.metadata.", kTierPlugins},
     {"remote.log.storage.manager.", kTierPlugins},
     {"rlmm.config.", kTierPlugins},

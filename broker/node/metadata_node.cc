@@ -423,13 +423,18 @@ void MetadataNode::arm_timer() {
   timer_ = options_.reactor->call_at(when, [this] { aio::spawn(gate_, "controller upkeep", do_due_work()); });
 }
 
+// A batch is decided only when the previous one is committed. Otherwise the most urgent one, which is the
+// first, would be replicated and published only after all others had been decided.
 aio::Task<> MetadataNode::do_due_work() {
-  while (controller_.is_active()) {
+  if (std::exchange(is_doing_due_work_, true)) co_return;
+  bool is_committed = true;
+  while (is_committed && controller_.is_active()) {
     DueWork work = controller_.due_work(at());
     if (work.records.empty()) break;
-    if (!co_await carry_out(std::move(work))) co_return;
+    is_committed = co_await carry_out(std::move(work));
   }
-  arm_timer();
+  is_doing_due_work_ = false;
+  if (is_committed) arm_timer();
 }
 
 }  // namespace penstock::metadata

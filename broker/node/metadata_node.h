@@ -199,6 +199,7 @@ class MetadataNode final : public ControllerApi, private raft::RaftListener {
   std::deque<Pending> pending_;  // At most kPendingMax.
   ImageSource images_;
   aio::TimerId timer_ = aio::TimerId::kNone;
+  bool is_doing_due_work_ = false;
   std::optional<LastFailover> last_failover_;
   std::atomic<bool> is_failed_ = false;
   std::atomic<bool> has_caught_up_ = false;

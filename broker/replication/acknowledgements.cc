@@ -71,8 +71,12 @@ void Acknowledgements::fail_all(ErrorCode error) {
 
 void Acknowledgements::keep_mark(base::MonoTime now) {
   if (acknowledged_end_ <= replica_.log->high_watermark() || context_.marks == nullptr) return;
-  // An inherited tail is committed within moments, unless too few replicas are in sync.
-  if (marked_at_ == base::MonoTime::min() && isr_.has_enough(replica_.config.min_insync_replicas)) return;
+  // An inherited tail is committed within moments, unless too few replicas are in sync. A shutdown hands over
+  // only the marked partitions, and may not wait for that.
+  const bool is_shutting_down = context_.lease != nullptr && context_.lease->is_shutting_down();
+  if (marked_at_ == base::MonoTime::min() && isr_.has_enough(replica_.config.min_insync_replicas) &&
+      !is_shutting_down)
+    return;
   // The next call comes within half of replica.lag.time.max.ms.
   context_.marks->mark(replica_.key, now + replica_.config.replica_lag_max);
 }

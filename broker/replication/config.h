@@ -63,6 +63,14 @@ struct ReplicationConfig : base::ConfigSection {
       {.min = 1},
       base::Update::kReadOnly,
       "How long a follower waits for the leader's response, in addition to replica.fetch.wait.max.ms."};
+  base::Key<bool> skips_uploaded_records{
+      this,
+      "follower.fetch.last.tiered.offset.enable",
+      false,
+      {},
+      base::Update::kClusterWide,
+      "Whether an empty replica of a tiered topic copies only the records that are not uploaded yet, instead "
+      "of the leader's whole local log."};
   base::Key<std::int64_t> leader_throttled_rate{this,
                                                 "leader.replication.throttled.rate",
                                                 std::numeric_limits<std::int64_t>::max(),

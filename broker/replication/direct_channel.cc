@@ -1,6 +1,7 @@
 #include "broker/replication/direct_channel.h"
 
 #include <limits>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -35,11 +36,13 @@ aio::Task<base::Result<kafka::FetchResponse>> DirectChannel::fetch(kafka::Endpoi
   is_interrupted_ = false;
   CO_TRY_ASSIGN(const auto connection, co_await connect(std::move(leader)));
   // The interrupt came while the connection was being opened.
-  if (is_interrupted_)
-    co_return base::fail(base::Errc::kCancelled, "the fetch was interrupted to add partitions");
+  if (is_interrupted_) request.max_wait_ms = 1;
   const base::MonoTime deadline =
       parts_.reactor.now() + base::milliseconds(request.max_wait_ms) + parts_.response_wait;
+  in_flight_ = {connection,          request.session_id,    request.session_epoch,
+                request.max_wait_ms, request.replica_state, deadline};
   auto response = co_await connection->call(std::move(request), deadline);
+  in_flight_.reset();
   if (!response) connection->close({base::Errc::kUnavailable, "a fetch failed"});
   co_return response;
 }
@@ -52,7 +55,25 @@ aio::Task<base::Result<kafka::ListOffsetsResponse>> DirectChannel::list_offsets(
 
 void DirectChannel::interrupt() {
   is_interrupted_ = true;
-  if (link_) link_->drop({base::Errc::kCancelled, "the fetch was interrupted to add partitions"});
+  std::optional<InFlight> fetch = std::exchange(in_flight_, std::nullopt);
+  if (!fetch || base::milliseconds(fetch->max_wait_ms) <= kInterruptAfter) return;
+  // Without a session, every request names all partitions anyway.
+  if (fetch->session_epoch <= 0) return reconnect();
+  aio::spawn(parts_.gate, "fetch interrupt", repeat_session_epoch(std::move(*fetch)));
+}
+
+// Every leader rejects this request and leaves the session as it is. A Penstock leader also ends the wait of
+// the fetch whose epoch it repeats.
+aio::Task<> DirectChannel::repeat_session_epoch(InFlight fetch) {
+  kafka::FetchRequest request;
+  request.replica_state = fetch.replica_state;
+  request.session_id = fetch.session_id;
+  request.session_epoch = fetch.session_epoch;
+  std::ignore = co_await fetch.connection->call(std::move(request), fetch.deadline);
+}
+
+void DirectChannel::reconnect() {
+  if (link_) link_->drop({base::Errc::kCancelled, "the fetch was abandoned"});
 }
 
 void DirectChannel::close() {

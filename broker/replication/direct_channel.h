@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "broker/replication/fetch_channel.h"
@@ -27,16 +28,27 @@ class DirectChannel final : public FetchChannel {
   aio::Task<base::Result<kafka::ListOffsetsResponse>> list_offsets(
       kafka::Endpoint leader, kafka::ListOffsetsRequest request) override;
   void interrupt() override;
-  void reconnect() override { interrupt(); }
+  void reconnect() override;
   void close() override;
   base::MonoTime heard_at() const override { return received_->at; }
 
  private:
+  struct InFlight {
+    std::shared_ptr<kafka::Connection> connection;
+    std::int32_t session_id = 0;
+    std::int32_t session_epoch = 0;
+    std::int32_t max_wait_ms = 0;
+    kafka::FetchRequest::ReplicaState replica_state;
+    base::MonoTime deadline;
+  };
+
   aio::Task<kafka::Link::Opened> connect(kafka::Endpoint leader);
+  static aio::Task<> repeat_session_epoch(InFlight fetch);
 
   const Parts parts_;
   const std::shared_ptr<kafka::ReceiveTime> received_;
   std::shared_ptr<kafka::Link> link_;
+  std::optional<InFlight> in_flight_;  // It is reset when the fetch is interrupted.
   bool is_interrupted_ = false;
   bool is_closed_ = false;
 };

@@ -7,6 +7,7 @@
 
 #include "base/aio/sleep.h"
 #include "base/limit_delay.h"
+#include "base/work.h"
 #include "broker/replication/disk_reads.h"
 #include "broker/replication/partition_set.h"
 #include "broker/replication/remote_tier.h"
@@ -28,6 +29,15 @@ constexpr base::Duration kMixedWaitMax = base::milliseconds(50);
 
 bool is_cold(const FetchOutcome& outcome) { return outcome.read.cold != nullptr; }
 bool has_bytes(const FetchOutcome& outcome) { return outcome.read.records.size() > 0; }
+
+// As in Kafka, the bytes that are readable count towards fetch.min.bytes, not only those that are returned. A
+// read that stopped early could return no more after a wait, so it counts as its limit. A reader that is a
+// segment behind does not wait.
+std::int64_t readable_bytes(const FetchOutcome& outcome) {
+  const auto size = static_cast<std::int64_t>(outcome.read.records.size());
+  if (size > 0 && outcome.read.is_in_older_segment) return INT32_MAX;
+  return size > 0 && outcome.read.is_partial ? std::max<std::int64_t>(size, outcome.bytes_max) : size;
+}
 
 // The answer to a consumer that has a nearer replica: no records, and who it is.
 ReadOutcome redirect(const Partition& partition, kafka::NodeId reader) {
@@ -122,6 +132,7 @@ FetchOutcome FetchShare::read_item(std::size_t i, Budget& budget) {
     request.bytes_max = 0;
     request.is_one_batch_guaranteed = false;
   }
+  outcome.bytes_max = request.bytes_max;
   if (!item.rack.empty() && partition->role() == Role::kLeader) {
     outcome.read.preferred_reader = partition->as_leader()->preferred_reader(item.rack, request.offset);
   }
@@ -219,6 +230,7 @@ aio::Task<std::vector<FetchOutcome>> FetchShare::read(std::int64_t bytes_max, bo
   Budget budget{.bytes_left = bytes_max};
   std::vector<FetchOutcome> outcomes;
   outcomes.reserve(items_.size());
+  base::count_records(items_.size());
   for (std::size_t i = 0; i < items_.size(); ++i) outcomes.push_back(read_item(i, budget));
   noted_items_ = items_.size();
   for (int i = 0; i < kColdReadsMax && std::ranges::any_of(outcomes, is_cold); ++i)
@@ -319,6 +331,7 @@ class Gather {
           plan_.idle->changes().listen([signal = signal_](std::int64_t bytes) { signal->changed(bytes); });
   }
 
+  bool may_wait() const { return home_.now() < plan_.deadline && !plan_.interrupted.is_cancelled(); }
   bool can_change() const { return plan_.idle ? !plan_.idle->is_closed() : !parts_.empty(); }
 
   aio::Task<> read(bool is_armed) {
@@ -338,7 +351,9 @@ class Gather {
     merge();
   }
 
-  bool is_satisfied() const { return must_answer_ || bytes_ >= plan_.bytes_min; }
+  bool is_satisfied() const {
+    return must_answer_ || bytes_ >= plan_.bytes_min || (plan_.idle && plan_.idle->changes().has_deferred());
+  }
 
   // Until enough changed, a throttle or the deadline ends, or the reader has gone.
   aio::Task<> wait(const aio::CancelToken& disconnected) {
@@ -354,6 +369,7 @@ class Gather {
       signal_->waiter = done;
       const aio::TimerId timer = home_.call_at(read_again_at_, [done] { done.set(false); });
       const auto registration = disconnected.on_cancel([done] { done.set(false); });
+      const auto interruption = plan_.interrupted.on_cancel([done] { done.set(false); });
       const bool has_changed = co_await done.wait();
       home_.cancel(timer);
       signal_->waiter.reset();
@@ -444,19 +460,21 @@ class Gather {
       }
       part.outcomes.clear();
     }
+    std::int64_t returned = 0;
     bytes_ = 0;
     must_answer_ = false;
     read_again_at_ = plan_.deadline;
     for (FetchOutcome& outcome : outcomes_) {
       read_again_at_ = std::min(read_again_at_, std::max(outcome.throttled_until, base::MonoTime{}));
       const auto size = static_cast<std::int64_t>(outcome.read.records.size());
+      bytes_ += readable_bytes(outcome);
       // Each reactor kept to the limit by itself; together they must too.
-      if (bytes_ > 0 && bytes_ + size > plan_.bytes_max) {
+      if (returned > 0 && returned + size > plan_.bytes_max) {
         if (outcome.charged != nullptr) outcome.charged->refund(outcome.traffic, size, home_.now());
         outcome.read.records = {};
         outcome.read.aborted.clear();
       }
-      bytes_ += static_cast<std::int64_t>(outcome.read.records.size());
+      returned += static_cast<std::int64_t>(outcome.read.records.size());
       must_answer_ = must_answer_ || !outcome.read.is_ok() || outcome.read.diverging.has_value() ||
                      outcome.read.preferred_reader != kafka::kNoNode || outcome.has_high_watermark_news ||
                      outcome.has_more;
@@ -471,7 +489,7 @@ class Gather {
   std::shared_ptr<Signal> signal_;
   std::vector<Part> parts_;
   std::vector<FetchOutcome> outcomes_;
-  std::int64_t bytes_ = 0;
+  std::int64_t bytes_ = 0;  // They count towards bytes_min.
   base::MonoTime read_again_at_;
   bool must_answer_ = false;
   std::uint64_t idle_ticket_ = 0;
@@ -481,10 +499,9 @@ class Gather {
 
 aio::Task<std::vector<FetchOutcome>> fetch(ReplicaManager& replicas, aio::Reactor& home, FetchPlan plan,
                                            aio::CancelToken disconnected) {
-  const base::MonoTime deadline = plan.deadline;
   Gather gather(replicas, home, std::move(plan));
   while (true) {
-    const bool may_wait = home.now() < deadline && !disconnected.is_cancelled();
+    const bool may_wait = gather.may_wait() && !disconnected.is_cancelled();
     co_await gather.read(may_wait);
     if (!may_wait || !gather.can_change() || gather.is_satisfied()) break;
     co_await gather.wait(disconnected);

@@ -40,6 +40,7 @@ struct FetchOutcome {
   // Who leads, for a reader that asked the wrong broker or with an old epoch.
   kafka::NodeId leader = kafka::kNoNode;
   kafka::LeaderEpoch leader_epoch = kafka::kNoLeaderEpoch;
+  std::int32_t bytes_max = 0;  // This was the limit of the read.
   bool has_high_watermark_news = false;
   // A follower's outcome can change unannounced, when the high watermark advances or the throttle ends.
   bool is_provisional = false;
@@ -61,6 +62,7 @@ struct FetchPlan {
   // items, whose outcomes follow those of `items`. The fetch ends when `idle` is closed. Both may be null.
   std::shared_ptr<IdlePartitions> idle{};
   std::function<std::vector<FetchItem>()> take_woken{};
+  aio::CancelToken interrupted{};  // It ends the wait, as the deadline does.
 };
 
 // Returns whether a rack-aware consumer has to leave this follower and return to the leader.

@@ -24,13 +24,14 @@ class FetchChannel {
   virtual ~FetchChannel() = default;
 
   // One of these two runs at a time.
-  // ERRORS: kNotFound if no connection can be opened, kCancelled after interrupt(), and those of a
-  // connection.
+  // ERRORS: kNotFound if no connection can be opened, kCancelled after interrupt() or reconnect(), and those
+  // of a connection.
   virtual aio::Task<base::Result<kafka::FetchResponse>> fetch(kafka::Endpoint leader,
                                                               kafka::FetchRequest request) = 0;
   virtual aio::Task<base::Result<kafka::ListOffsetsResponse>> list_offsets(
       kafka::Endpoint leader, kafka::ListOffsetsRequest request) = 0;
-  // Abandons the fetch that is waiting, so that the next one can name more partitions.
+  // Ends the wait of the current fetch, so that the next one can name more partitions. The fetch session is
+  // kept.
   virtual void interrupt() = 0;
   // Abandons the connection, so that the fetch is repeated on a new one.
   virtual void reconnect() = 0;

@@ -51,10 +51,9 @@ void FetchMerger::submit(MemberId id, const kafka::FetchRequest& request, base::
   member.bytes_max = request.max_bytes;
 }
 
-void FetchMerger::cancel(MemberId id, base::MonoTime now) {
+void FetchMerger::end_wait(MemberId id, base::MonoTime now) {
   const auto found = members_.find(id);
-  if (found != members_.end() && found->second.state == State::kPending)
-    found->second.enter(State::kExpected, now, now + kResubmitWaitMax);
+  if (found != members_.end() && found->second.state == State::kPending) found->second.due = now;
 }
 
 void FetchMerger::pause(MemberId id, base::MonoTime due, base::MonoTime now) {
@@ -78,7 +77,7 @@ base::MonoTime FetchMerger::due() const {
   return has_pending ? due : base::MonoTime::max();
 }
 
-// The protocol cannot end a waiting fetch early, so one that leaves a member out must return in time.
+// Kafka cannot end a waiting fetch early, so one that leaves a member out must return in time.
 kafka::FetchRequest FetchMerger::make_request(base::MonoTime now) {
   base::Duration wait = base::Duration::max();
   std::int32_t bytes_max = 0;

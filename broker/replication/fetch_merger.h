@@ -26,8 +26,8 @@ class FetchMerger {
   static constexpr base::Duration kResubmitWaitMax = base::milliseconds(50);
 
   void submit(MemberId id, const kafka::FetchRequest& request, base::MonoTime now);
-  // The member has abandoned its pending request, and is about to submit another one.
-  void cancel(MemberId id, base::MonoTime now);
+  // Gives the member's pending request the next response, even if that has no news for it.
+  void end_wait(MemberId id, base::MonoTime now);
   // The member has nothing to fetch before `due`, which is MonoTime::max() if it waits for an event.
   void pause(MemberId id, base::MonoTime due, base::MonoTime now);
   void remove(MemberId id);

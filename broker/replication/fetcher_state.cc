@@ -7,6 +7,7 @@
 
 #include "base/aio/backoff.h"
 #include "base/limit_delay.h"
+#include "base/work.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/partition_set.h"
 #include "kafka/record_batch.h"
@@ -34,6 +35,8 @@ constexpr std::size_t kRefetchesMax = 4;
 constexpr base::Duration kRefetchWaitMax = base::milliseconds(20);
 // Each restart takes a connection to the leader, and downloads the indexes of one segment.
 constexpr std::size_t kRestartsMax = 4;
+// If no replica could skip its uploaded records for this long, the fetcher copies whole local logs instead.
+constexpr base::Duration kSkipTimeout = base::seconds(60);
 // The pause after a failed refetch starts at one second and doubles up to about an hour.
 constexpr aio::Backoff kRefetchBackoff(base::seconds(1), base::seconds(4096));
 
@@ -154,22 +157,30 @@ Partition* FetcherState::follower(const PartitionKey& key, const Followed& follo
   return is_following ? partition : nullptr;
 }
 
+base::MonoTime FetcherState::due_of(const PartitionKey& key, const Followed& followed, base::MonoTime now) {
+  if (followed.has_stopped || followed.needs_restart || followed.is_waiting_for_refetch())
+    return base::MonoTime::max();
+  const Partition* partition = follower(key, followed);
+  if (partition == nullptr || partition->is_flush_awaited()) return base::MonoTime::max();
+  const base::MonoTime free = is_throttled(*partition, followed, now)
+                                  ? std::min(throttled_until(now), now + kThrottleRecheck)
+                                  : base::MonoTime::min();
+  return std::max({followed.not_before, not_before_, free});
+}
+
 base::MonoTime FetcherState::due(base::MonoTime now) {
-  base::MonoTime due = base::MonoTime::max();
+  // A partition of the session is almost always ready, so the others are rarely visited.
+  const auto usual = session_.is_empty() ? followed_.end() : followed_.find(session_.first());
+  base::MonoTime due =
+      usual == followed_.end() ? base::MonoTime::max() : due_of(usual->first, usual->second, now);
   for (const auto& [key, followed] : followed_) {
-    if (followed.has_stopped || followed.needs_restart || followed.is_waiting_for_refetch()) continue;
-    const Partition* partition = follower(key, followed);
-    if (partition == nullptr || partition->is_flush_awaited()) continue;
-    const base::MonoTime free = is_throttled(*partition, followed, now)
-                                    ? std::min(throttled_until(now), now + kThrottleRecheck)
-                                    : base::MonoTime::min();
-    due = std::min(due, std::max({followed.not_before, not_before_, free}));
     if (due <= std::max(now, not_before_)) break;
+    if (followed.not_before < due) due = std::min(due, due_of(key, followed, now));
   }
   return due;
 }
 
-// The leader cannot be told to end a waiting fetch, so one that leaves a partition out must return in time.
+// A fetch that leaves a partition out must return in time.
 bool FetcherState::is_ready(const Partition& partition, Followed& followed, base::MonoTime now,
                             base::Duration& wait_max) {
   if (followed.is_waiting_for_refetch()) {
@@ -177,10 +188,6 @@ bool FetcherState::is_ready(const Partition& partition, Followed& followed, base
     return false;
   }
   if (followed.has_stopped || followed.is_out_of_range || followed.needs_restart) return false;
-  if (now < followed.not_before) {
-    wait_max = std::min(wait_max, followed.not_before - now);
-    return false;
-  }
   if (partition.is_flush_awaited()) {
     if (!followed.flush_awaited_since) followed.flush_awaited_since = now;
     wait_max = std::min(wait_max, (now - *followed.flush_awaited_since) / kFlushWaitDivisor);
@@ -194,16 +201,26 @@ bool FetcherState::is_ready(const Partition& partition, Followed& followed, base
 }
 
 bool FetcherState::examine(const PartitionKey& key, base::MonoTime now, base::Duration& wait_max) {
+  base::count_records();
   const auto known = followed_.find(key);
   if (known == followed_.end()) {
     session_.erase(key);
     return true;
   }
   Followed& followed = known->second;
+  if (now < followed.not_before && !followed.is_out_of_range) {
+    session_.erase(key);
+    postponed_.emplace(followed.not_before, key);
+    return true;
+  }
   Partition* partition = follower(key, followed);
   if (partition == nullptr || !is_ready(*partition, followed, now, wait_max)) {
     session_.erase(key);
     return false;
+  }
+  if (session_.find(key) == nullptr && ++additions_ > kAdditionsMax) {
+    postponed_.emplace(now, key);
+    return true;
   }
   if (followed.fetch_class(*partition, now) != options_.fetch_class) reclassified_.insert(key);
   const FollowerPosition position = followed.position(*partition);
@@ -244,14 +261,20 @@ std::optional<FetchRequest> FetcherState::make_request(kafka::BrokerEpoch epoch,
   base::Duration wait_max = base::milliseconds(options_.wait_max_ms);
   requests_throttled_ = requests_unthrottled_ = false;
   const bool checks_shortages = now >= shortage_check_at_ && set_.disk_admission().is_low();
-  if (checks_shortages) shortage_check_at_ = now + kShortageCheckInterval;
-  if (checks_shortages || session_.is_next_request_full()) {
+  additions_ = 0;
+  if (checks_shortages) {
+    shortage_check_at_ = now + kShortageCheckInterval;
     for (const auto& [key, followed] : followed_) {
       if (!examine(key, now, wait_max)) unsettled_->insert(key);
     }
   }
   std::erase_if(*unsettled_, [&](const PartitionKey& key) { return examine(key, now, wait_max); });
+  while (additions_ < kAdditionsMax && !postponed_.empty() && postponed_.begin()->first <= now) {
+    const PartitionKey key = postponed_.extract(postponed_.begin()).value().second;
+    if (!examine(key, now, wait_max)) unsettled_->insert(key);
+  }
   if (session_.is_empty()) return std::nullopt;
+  if (!postponed_.empty()) wait_max = std::min(wait_max, postponed_.begin()->first - now);
   requested_ = {.monotonic = now, .wall_ms = wall_ms};
   FetchRequest request;
   request.replica_state = {.replica_id = options_.self.value(), .replica_epoch = epoch.value()};
@@ -336,9 +359,7 @@ void FetcherState::take(const PartitionKey& key, const Answer& answer, std::opti
       followed.is_out_of_range = true;
       break;
     case ErrorCode::kOffsetMovedToTieredStorage:
-      followed.needs_restart = true;
-      followed.has_caught_up = false;
-      restarts_waiting_.insert(key);
+      schedule_restart(key, followed);
       break;
     default:
       logger.debug("Fetch for partition {} failed: the leader returned {}", partition->name(),
@@ -347,9 +368,25 @@ void FetcherState::take(const PartitionKey& key, const Answer& answer, std::opti
   }
 }
 
+bool FetcherState::skips_uploaded_records(const Partition& partition, const Followed& followed) const {
+  const storage::Log& log = partition.log();
+  if (!log.config().is_tiered || !set_.skips_uploaded_records() || followed.has_skipped) return false;
+  if (skips_failing_since_ && set_.reactor().now() - *skips_failing_since_ > kSkipTimeout) return false;
+  return log.local_start_offset() == log.log_end_offset() && !log.config().may_be_compacted() &&
+         partition.is_out_of_sync_follower();
+}
+
+void FetcherState::schedule_restart(const PartitionKey& key, Followed& followed) {
+  followed.needs_restart = true;
+  followed.has_caught_up = false;
+  restarts_waiting_.insert(key);
+}
+
 void FetcherState::take_records(Partition& partition, Followed& followed, const Answer& answer,
                                 base::MonoTime now, std::int64_t wall_ms) {
   LeaderData data = data_of(answer);
+  if (!data.records.empty() && skips_uploaded_records(partition, followed))
+    return schedule_restart(partition.key(), followed);
   const bool is_refused = drop_refused_records(partition, data);
   if (!data.records.empty() && partition.log().is_cold(wall_ms)) {
     // Asked again, the leader sends the same.
@@ -519,7 +556,9 @@ std::vector<TieredRestart> FetcherState::take_restarts() {
     }
     const auto known = followed_.find(*key);
     if (known != followed_.end() && known->second.needs_restart) {
-      started.push_back({*key, known->second.topic, options_.self, known->second.epoch});
+      const Partition* partition = follower(*key, known->second);
+      started.push_back({*key, known->second.topic, options_.self, known->second.epoch,
+                         partition != nullptr && skips_uploaded_records(*partition, known->second)});
       restarts_running_.insert(*key);
     }
     key = restarts_waiting_.erase(key);
@@ -534,6 +573,10 @@ void FetcherState::on_restart_ended(const TieredRestart& restart, const base::Re
   if (known == followed_.end() || known->second.epoch != restart.leader_epoch) return;
   Followed& followed = known->second;
   followed.needs_restart = false;
+  if (restart.skips_uploaded_records) {
+    followed.has_skipped = outcome.has_value();
+    skips_failing_since_ = outcome ? std::nullopt : std::optional(skips_failing_since_.value_or(now));
+  }
   // During a long pause, the leader's local retention could pass the new end of this log again.
   if (outcome) followed.failures = 0;
   back_off(followed, now);

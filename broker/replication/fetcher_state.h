@@ -25,6 +25,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/clock.h"
@@ -81,6 +82,7 @@ class FetcherState {
     std::optional<kafka::Offset> refetch_from{};  // It is set while a refetch waits for its turn.
     std::shared_ptr<LogRefetch> refetch{};
     std::uint32_t refetch_failures = 0;  // In a row.
+    bool has_skipped = false;            // See skips_uploaded_records().
 
     FollowerPosition position(const Partition& partition) const;
     bool keeps_up(base::MonoTime now) const;
@@ -89,6 +91,8 @@ class FetcherState {
     FetchClass fetch_class(const Partition& partition, base::MonoTime now) const;
     bool is_waiting_for_refetch() const { return refetch_from || (refetch && !refetch->wants_records()); }
   };
+  // A request adds at most this many partitions to the session, so that it stalls neither reactor.
+  static constexpr std::size_t kAdditionsMax = 1000;
   using Released = std::map<PartitionKey, Followed>;
 
   FetcherState(PartitionSet& set, FetcherOptions options);
@@ -141,6 +145,7 @@ class FetcherState {
   bool is_throttled(const Partition& partition, const Followed& followed, base::MonoTime now) const;
   // Returns when the throttled partitions may be fetched, and counts the time that they have waited.
   base::MonoTime throttled_until(base::MonoTime now);
+  base::MonoTime due_of(const PartitionKey& key, const Followed& followed, base::MonoTime now);
   // Brings the session up to date for one partition. Returns false if the next request must do so again.
   bool examine(const PartitionKey& key, base::MonoTime now, base::Duration& wait_max);
   // Returns whether the partition may be fetched now. If it may be soon, this lowers `wait_max`.
@@ -149,6 +154,9 @@ class FetcherState {
             base::MonoTime now, std::int64_t wall_ms);
   void take_records(Partition& partition, Followed& followed, const Answer& answer, base::MonoTime now,
                     std::int64_t wall_ms);
+  // Returns whether an empty replica starts behind the last uploaded segment (KIP-1023).
+  bool skips_uploaded_records(const Partition& partition, const Followed& followed) const;
+  void schedule_restart(const PartitionKey& key, Followed& followed);
   // Returns false, and schedules a refetch, if the records must not be appended.
   bool check_gaps(Partition& partition, Followed& followed, const LeaderData& data, GapGuard::Time received);
   void take_refetched(Partition& partition, Followed& followed, const Answer& answer,
@@ -175,12 +183,16 @@ class FetcherState {
   std::set<PartitionKey> reclassified_;
   // The next request examines these partitions, which may have been removed.
   const std::shared_ptr<std::set<PartitionKey>> unsettled_ = std::make_shared<std::set<PartitionKey>>();
+  // These partitions back off, or wait to be added to the session, until that time. An entry may be outdated.
+  std::set<std::pair<base::MonoTime, PartitionKey>> postponed_;
+  std::size_t additions_ = 0;  // The request that is being built adds this many partitions.
   FollowerSession session_;
   QuotaTurn throttle_turn_;
   bool requests_throttled_ = false;    // The request that is being built includes a throttled partition.
   bool requests_unthrottled_ = false;  // The request has a lagging partition that is not throttled.
   GapGuard::Time requested_;           // When the last fetch request was created.
   base::MonoTime shortage_check_at_{};
+  std::optional<base::MonoTime> skips_failing_since_;
   // The leader itself did not answer.
   base::MonoTime not_before_{};
   std::uint32_t failures_ = 0;

@@ -50,12 +50,15 @@ void FollowerSession::fill(FetchRequest& request) {
   request.session_id = id_;
   request.session_epoch = epoch_;
   if (is_next_request_full()) {
-    for (const auto& [key, wanted] : known_) changed_.insert(changed_.end(), key);
-  }
-  const auto first = served_ ? changed_.upper_bound(*served_) : changed_.begin();
-  for (auto key = first; key != changed_.end(); ++key) add(request, *key, known_.at(*key));
-  for (auto key = changed_.begin(); key != first; ++key) add(request, *key, known_.at(*key));
-  if (!is_next_request_full()) {
+    const auto first = served_ ? known_.upper_bound(*served_) : known_.begin();
+    for (auto at = first; at != known_.end(); ++at) add(request, at->first, at->second);
+    for (auto at = known_.begin(); at != first; ++at) add(request, at->first, at->second);
+    // Only a fetch in a session can be interrupted without sending all partitions again.
+    if (!is_session_denied_) request.max_wait_ms = 1;
+  } else {
+    const auto first = served_ ? changed_.upper_bound(*served_) : changed_.begin();
+    for (auto key = first; key != changed_.end(); ++key) add(request, *key, known_.at(*key));
+    for (auto key = changed_.begin(); key != first; ++key) add(request, *key, known_.at(*key));
     for (const auto& [key, topic] : erased_) forget(request, key, topic);
   }
   changed_.clear();
@@ -78,6 +81,7 @@ bool FollowerSession::on_response(const kafka::FetchResponse& response) {
   // Without an id the leader keeps no session: it is asked for one again, with everything.
   const bool is_new = response.session_id != id_ || epoch_ == 0;
   id_ = response.session_id;
+  is_session_denied_ = id_ == 0;
   if (id_ == 0) {
     epoch_ = 0;
   } else {

@@ -34,7 +34,9 @@ class FollowerSession {
   bool is_empty() const { return known_.empty(); }
   // Returns whether the next request opens a session, and therefore names every partition.
   bool is_next_request_full() const { return epoch_ == 0; }
-  // Sets the session's fields and the topics of `request`.
+  // REQUIRES: it is not empty.
+  const PartitionKey& first() const { return known_.begin()->first; }
+  // Sets the session's fields and the topics of `request`. One that opens a session does not wait.
   void fill(kafka::FetchRequest& request);
   // What the request that is under way asks for, remembered or named.
   const Wanted* find(const PartitionKey& key) const;
@@ -50,7 +52,8 @@ class FollowerSession {
   static void forget(kafka::FetchRequest& request, const PartitionKey& key, const std::string& topic);
 
   std::int32_t id_ = 0;
-  std::int32_t epoch_ = 0;  // Of the next request; 0 opens a session and closes the one of id_.
+  std::int32_t epoch_ = 0;          // Of the next request; 0 opens a session and closes the one of id_.
+  bool is_session_denied_ = false;  // The last response had no session.
   Partitions known_;
   std::optional<PartitionKey> served_;
   // These partitions were changed or erased since the last request. An erased one keeps its topic's name.

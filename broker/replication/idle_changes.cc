@@ -18,11 +18,26 @@ bool IdleChanges::add(aio::Reactor& here, const PartitionKey& key, std::int64_t 
   return true;
 }
 
+void IdleChanges::add_deferred(aio::Reactor& here, const PartitionKey& key) {
+  std::unique_lock lock(mutex_);
+  deferred_.push_back(key);
+  has_deferred_ = true;
+  if (!is_listening_) return;
+  bytes_ = kMustAnswerBytes;
+  wake_if_enough(here, lock);
+}
+
 std::vector<PartitionKey> IdleChanges::take() {
   const std::lock_guard lock(mutex_);
   ++round_;
   bytes_ = 0;
   wanted_bytes_ = 1;
+  if (!deferred_.empty()) {
+    const auto end = deferred_.begin() + std::min<std::ptrdiff_t>(std::ssize(deferred_), kDeferredPerTake);
+    changed_.insert(changed_.end(), deferred_.begin(), end);
+    deferred_.erase(deferred_.begin(), end);
+    has_deferred_ = !deferred_.empty();
+  }
   return std::exchange(changed_, {});
 }
 

@@ -4,12 +4,13 @@
 // miss it. A message is sent only if a fetch is waiting and enough bytes have arrived.
 //
 // Lifetime: shared by the session, its watches and its own posts.
-// Threads:  `home`, except for add() and fetched_at().
-// Bounds:   one key for each watch that was started.
+// Threads:  `home`, except for add(), add_deferred() and fetched_at().
+// Bounds:   two keys for each watch that was started.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -29,6 +30,8 @@ class IdleChanges : public std::enable_shared_from_this<IdleChanges> {
   // It is called from the reactor's loop, with the bytes that have arrived since the last call or take().
   using Listener = std::function<void(std::int64_t bytes)>;
 
+  static constexpr std::size_t kDeferredPerTake = 256;
+
   explicit IdleChanges(aio::Reactor& home) : home_(home) {}
   aio::Reactor& home() const { return home_; }
 
@@ -36,8 +39,14 @@ class IdleChanges : public std::enable_shared_from_this<IdleChanges> {
   // whether the watch should keep counting, because a fetch waits that has not taken the partition yet.
   bool add(aio::Reactor& here, const PartitionKey& key, std::int64_t bytes,
            std::optional<std::uint64_t>& round);
-  // Returns the partitions that have changed since the last call.
+  // Records on `here` that the partition has no news, but has to be read again.
+  void add_deferred(aio::Reactor& here, const PartitionKey& key);
+  // Returns the partitions that have changed since the last call, and up to kDeferredPerTake others. A broker
+  // that is unfenced makes all of its partitions due at once, and one fetch of them all would stall the
+  // reactor.
   std::vector<PartitionKey> take();
+  // Returns whether take() has left some, for which the next fetch should come at once.
+  bool has_deferred() const { return has_deferred_.load(std::memory_order_relaxed); }
 
   // Replaces the listener; call take() next. The ticket keeps an overtaken fetch from affecting its
   // successor.
@@ -60,9 +69,11 @@ class IdleChanges : public std::enable_shared_from_this<IdleChanges> {
   Listener listener_;
   std::uint64_t ticket_ = 0;
   std::atomic<base::MonoTime> fetched_at_ = base::MonoTime::min();
+  std::atomic<bool> has_deferred_ = false;
 
   std::mutex mutex_;  // It guards the members below, and is never held during a post or a callback.
   std::vector<PartitionKey> changed_;
+  std::deque<PartitionKey> deferred_;
   std::uint64_t round_ = 0;  // It counts the calls of take().
   std::int64_t bytes_ = 0;
   std::int64_t wanted_bytes_ = 1;

@@ -84,6 +84,11 @@ class IdlePartitions::Watches : public std::enable_shared_from_this<Watches> {
     }
     base::MonoTime fetched_at() const override { return owner_.changes_->fetched_at(); }
     void interrupt() override { on_change(0, true); }
+    // The watch stays, so that an append does not wait for the deferred read.
+    void interrupt_later() override {
+      end_idle();
+      owner_.changes_->add_deferred(owner_.reactor_, key_);
+    }
 
    private:
     void end_idle() {

@@ -3,7 +3,8 @@
 //
 // A watch reports its partition once. It may report a change that turns out to be of no interest, but it
 // misses no new records, high watermark, log start offset, leader epoch, role or deletion. It also reports
-// that its follower has left the ISR, or that another replica may have to serve its rack-aware consumer.
+// that its follower may have to join the ISR, or that another replica may have to serve its rack-aware
+// consumer.
 //
 // Lifetime: shared by the session and its waiting fetch. Call close() before the last handle goes, unless
 //           the reactors have stopped. The ReplicaManager outlives every call.
@@ -37,7 +38,7 @@ class IdlePartitions {
  public:
   IdlePartitions(ReplicaManager& replicas, aio::Reactor& home);
 
-  // A partition that has changed since it was read is reported at once. So is one whose follower is outside
+  // A partition that has changed since it was read is reported at once. So is one whose follower could join
   // the ISR, because only a fetch adds it.
   void watch(const std::vector<IdlePartition>& partitions);
   void forget(const PartitionKey& key);

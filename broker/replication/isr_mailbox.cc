@@ -56,7 +56,9 @@ aio::Task<> IsrMailbox::run(std::shared_ptr<IsrMailbox> self) {
   while (!self->waiting_.empty() && !self->stopping_.is_cancelled()) {
     bool must_wait = self->link_.broker_epoch() == kafka::kNoBrokerEpoch;
     if (!must_wait) {
-      Batch batch = std::exchange(self->waiting_, {});
+      Batch batch;
+      while (batch.size() < kProposalsPerRequestMax && !self->waiting_.empty())
+        batch.insert(self->waiting_.extract(self->waiting_.begin()));
       const kafka::AlterPartitionResponse response =
           co_await self->link_.alter_partition(self->request_of(batch));
       if (self->stopping_.is_cancelled()) break;

@@ -35,6 +35,9 @@ struct ControllerLink {
 
 class IsrMailbox : public std::enable_shared_from_this<IsrMailbox> {
  public:
+  // The controller decides a request in one turn, and every broker applies it in one step.
+  static constexpr std::size_t kProposalsPerRequestMax = 1000;
+
   IsrMailbox(aio::Reactor& home, kafka::NodeId self, ControllerLink link);
 
   // The answer comes to set.on_isr_answer(). `set` outlives stop().

@@ -1,6 +1,7 @@
 #include "broker/replication/isr_state.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/metrics.h"
 
@@ -10,6 +11,10 @@ using kafka::NodeId;
 using kafka::Offset;
 
 namespace {
+// librdkafka waits up to this long before it connects again to a broker that has refused it, and some
+// of its releases do so even when they are redirected to that broker.
+constexpr base::Duration kReconnectBackoffMax = base::seconds(10);
+
 bool contains(const std::vector<NodeId>& ids, NodeId id) { return std::ranges::find(ids, id) != ids.end(); }
 bool contains(const std::vector<IsrMember>& members, NodeId id) {
   return std::ranges::find(members, id, &IsrMember::id) != members.end();
@@ -60,7 +65,8 @@ IsrState::IsrState(NodeId self, const LocalReplica& replica, base::MonoTime now)
   for (const NodeId id : replica.replicas) {
     if (id == self) continue;
     Follower& follower = followers_.emplace_back(Follower{.id = id});
-    if (contains(isr_, id)) follower.caught_up_at = now;
+    follower.is_returning = !contains(isr_, id);
+    if (!follower.is_returning) follower.caught_up_at = now;
   }
   mark_members();
 }
@@ -84,9 +90,21 @@ void IsrState::update(NodeId self, const LocalReplica& replica) {
 
 void IsrState::mark_members() {
   for (Follower& follower : followers_) {
-    follower.is_in_sync = contains(isr_, follower.id);
+    const bool was_in_sync = std::exchange(follower.is_in_sync, contains(isr_, follower.id));
+    if (was_in_sync && !follower.is_in_sync) follower.is_returning = follower.has_just_left = true;
+    if (follower.is_in_sync && std::exchange(follower.is_returning, false))
+      follower.readable_from = follower.last_fetch().value_or(base::MonoTime::min()) + kReconnectBackoffMax;
     follower.is_joining = proposed_ && contains(*proposed_, follower.id);
-    if (!follower.is_in_sync) follower.interrupt_idle();
+  }
+  interrupt_candidates();
+}
+
+void IsrState::interrupt_candidates() {
+  for (Follower& follower : followers_) {
+    IdleFollower* idle = follower.idle;
+    if (idle == nullptr || follower.is_in_sync || follower.is_joining) continue;
+    follower.end_idle();
+    idle->interrupt_later();
   }
 }
 
@@ -118,6 +136,7 @@ bool IsrState::on_follower_fetch(const FollowerFetch& fetch, Offset leader_end_o
         std::max(follower.caught_up_at.value_or(*follower.fetched_at), *follower.fetched_at);
   }
   if (!follower.fetched_at) first_fetches.add();
+  follower.has_just_left = false;
   follower.is_throttled = is_throttled;
   follower.epoch = fetch.epoch;
   follower.end_offset = fetch.offset;
@@ -128,11 +147,13 @@ bool IsrState::on_follower_fetch(const FollowerFetch& fetch, Offset leader_end_o
   return true;
 }
 
-bool IsrState::begin_idle(const FollowerFetch& fetch, IdleFollower& idle) {
+bool IsrState::begin_idle(const FollowerFetch& fetch, IdleFollower& idle, std::int32_t min_insync_replicas,
+                          const Peers* peers) {
   const auto known = std::ranges::find(followers_, fetch.node, &Follower::id);
-  if (known == followers_.end() || !known->is_in_sync || known->epoch != fetch.epoch ||
-      known->end_offset != fetch.offset || known->log_start_offset != fetch.log_start_offset)
+  if (known == followers_.end() || known->epoch != fetch.epoch || known->end_offset != fetch.offset ||
+      known->log_start_offset != fetch.log_start_offset)
     return false;
+  if (!known->is_in_sync && !proposed_ && is_eligible(*known, min_insync_replicas, peers)) return false;
   known->interrupt_idle();
   known->idle = &idle;
   return true;
@@ -197,6 +218,8 @@ bool IsrState::is_caught_up(const Follower& follower, Offset leader_end_offset, 
 bool IsrState::is_awaited(const Follower& follower, std::int32_t min_insync_replicas, base::MonoTime now,
                           base::Duration lag_max, const Peers* peers) const {
   if (follower.is_in_sync || follower.is_joining) return true;
+  // A crashed broker leaves a large cluster's ISRs long before it is fenced.
+  if (follower.has_just_left) return false;
   if (follower.is_throttled) lag_max = std::min(lag_max, kJoinTime);
   return follower.caught_up_at &&
          now - *follower.caught_up_at <= joining_lag_max(follower.id, lag_max, peers) &&
@@ -346,7 +369,8 @@ std::optional<base::MonoTime> IsrState::last_fetch_time() const {
 std::vector<IsrState::Reader> IsrState::readers_at(Offset offset) const {
   std::vector<Reader> readers;
   for (const Follower& follower : followers_) {
-    if (follower.is_in_sync && follower.log_start_offset <= offset && offset <= follower.end_offset) {
+    if (follower.is_in_sync && follower.last_fetch() >= follower.readable_from &&
+        follower.log_start_offset <= offset && offset <= follower.end_offset) {
       readers.push_back({follower.id, follower.end_offset});
     }
   }

@@ -43,10 +43,14 @@ class IsrState {
   bool on_follower_fetch(const FollowerFetch& fetch, kafka::Offset leader_end_offset, base::MonoTime now,
                          bool is_throttled = false);
   // Counts each fetch of `idle` as a repetition of `fetch`. Returns false unless that was the follower's
-  // latest fetch and it is in the ISR. Another fetch or session, or leaving the ISR, interrupts `idle`.
+  // latest fetch, and another one could not add it to the ISR. Another fetch or session interrupts `idle`.
+  // Outside the ISR, so does any change of the ISR or of the proposal.
   // REQUIRES: fetch.offset is the log end, and end_idle() is called as soon as the log grows.
-  bool begin_idle(const FollowerFetch& fetch, IdleFollower& idle);
+  bool begin_idle(const FollowerFetch& fetch, IdleFollower& idle, std::int32_t min_insync_replicas,
+                  const Peers* peers);
   void end_idle(const IdleFollower& idle);
+  // Interrupts the idle followers that are neither in the ISR nor proposed for it.
+  void interrupt_candidates();
 
   std::int32_t isr_size() const { return static_cast<std::int32_t>(isr_.size()); }
   // min.insync.replicas, but never more than there are replicas.
@@ -102,7 +106,8 @@ class IsrState {
   // The controller refused, and has not done it.
   void withdraw();
 
-  // For reads from the nearest replica (KIP-392): a member of the ISR that has `offset`.
+  // For reads from the nearest replica (KIP-392): a member of the ISR that has `offset`, and has not just
+  // returned.
   struct Reader {
     kafka::NodeId id;
     kafka::Offset end_offset;
@@ -143,6 +148,10 @@ class IsrState {
     std::optional<base::MonoTime> fetched_at;
     kafka::Offset leader_end_at_fetch = kafka::kNoOffset;
     base::MonoTime successor_until = base::MonoTime::min();
+    bool has_just_left = false;  // It has not fetched since it left the ISR.
+    bool is_returning = false;   // It has been outside the ISR, and is not a new replica.
+    // Consumers are sent to it once it has fetched after this time.
+    base::MonoTime readable_from = base::MonoTime::min();
     IdleFollower* idle = nullptr;  // While this is set, fetched_at and caught_up_at are not renewed.
 
     std::optional<base::MonoTime> last_fetch() const;

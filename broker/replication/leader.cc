@@ -74,7 +74,8 @@ bool Leader::is_awaited(NodeId id, base::MonoTime now) const {
 }
 
 bool Leader::begin_idle(const FollowerFetch& fetch, IdleFollower& idle) {
-  return fetch.offset == replica_.stored().log_end_offset() && isr_.begin_idle(fetch, idle);
+  return fetch.offset == replica_.stored().log_end_offset() &&
+         isr_.begin_idle(fetch, idle, replica_.config.min_insync_replicas, replica_.peers.get());
 }
 
 void Leader::on_follower_fetch(const FollowerFetch& fetch, base::MonoTime now) {

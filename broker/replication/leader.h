@@ -47,6 +47,8 @@ class Leader {
   // See IsrState::begin_idle(). Unlike other functions, end_idle() may be called by a ChangeWaiter.
   bool begin_idle(const FollowerFetch& fetch, IdleFollower& idle);
   void end_idle(const IdleFollower& idle) { isr_.end_idle(idle); }
+  // Makes the idle followers outside the ISR fetch again, because they may have become eligible for it.
+  void reconsider_followers() { isr_.interrupt_candidates(); }
   // Returns the lowest offset that a live follower has yet to fetch, in sync or not, or else INT64_MAX.
   kafka::Offset slowest_follower_offset(base::MonoTime now) const {
     return isr_.lowest_fetch_offset(now, replica_.config.replica_lag_max);

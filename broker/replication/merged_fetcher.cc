@@ -27,9 +27,9 @@ auto MergedFetcher::fetch(MemberId id, kafka::Endpoint leader, const kafka::Fetc
   return pending_[id];
 }
 
-void MergedFetcher::cancel(MemberId id) {
-  merger_.cancel(id, reactor_.now());
-  respond(id, base::fail(base::Errc::kCancelled, "the fetch was interrupted to add partitions"));
+void MergedFetcher::interrupt(MemberId id) {
+  merger_.end_wait(id, reactor_.now());
+  if (waits_until_) channel_.interrupt();
 }
 
 void MergedFetcher::pause(MemberId id, base::MonoTime due) {

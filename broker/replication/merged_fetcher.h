@@ -29,7 +29,7 @@ class MergedFetcher : public std::enable_shared_from_this<MergedFetcher> {
   // These serve the functions of each member's FetchChannel.
   aio::Completion<Response> fetch(MemberId id, kafka::Endpoint leader, const kafka::FetchRequest& request);
   DirectChannel& channel() { return channel_; }
-  void cancel(MemberId id);
+  void interrupt(MemberId id);
   void pause(MemberId id, base::MonoTime due);
   void remove(MemberId id);
   bool is_empty() const { return merger_.is_empty(); }

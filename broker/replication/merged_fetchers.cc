@@ -23,7 +23,7 @@ class MergedFetchers::Channel final : public FetchChannel {
                                     [&] { return look_up(std::move(leader), std::move(request)); });
   }
   void interrupt() override {
-    send([id = id_](MergedFetcher& fetcher) { fetcher.cancel(id); });
+    send([id = id_](MergedFetcher& fetcher) { fetcher.interrupt(id); });
   }
   void reconnect() override {
     send([](MergedFetcher& fetcher) { fetcher.channel().reconnect(); });

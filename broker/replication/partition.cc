@@ -26,6 +26,14 @@ std::optional<Offset> inherited_flush_gate(const storage::Log& log) {
   return log.recovery_point();
 }
 
+void take_read_result(storage::ReadResult result, const storage::ReadRequest& request,
+                      const storage::Log& log, ReadOutcome& outcome) {
+  outcome.records = std::move(result.records);
+  outcome.aborted = std::move(result.aborted);
+  outcome.is_partial = result.end < request.end;
+  outcome.is_in_older_segment = outcome.is_partial && result.start.segment_base != log.log_end().segment_base;
+}
+
 }  // namespace
 
 Partition::Partition(PartitionKey key, std::string name, kafka::NodeId self,
@@ -145,13 +153,17 @@ void Partition::set_config(PartitionConfig config) {
   replica_.config = std::move(config);
   replica_.log.mark_changed();
   replica_.changes.notify_fetcher();
+  if (Leader* leader = as_leader()) leader->reconsider_followers();
 }
 
 void Partition::set_peers(PeersPtr peers, base::MonoTime now) {
   replica_.peers = std::move(peers);
   replica_.changes.announce_replica_change();
   if (Leader* leader = as_leader()) {
-    leader->advance_high_watermark(now);
+    leader->reconsider_followers();
+    // Otherwise every sweep would visit every quiet partition after each change of a broker.
+    if (replica_.stored().high_watermark() < replica_.stored().log_end_offset())
+      leader->advance_high_watermark(now);
     leader->answer_low_watermark_waiters();
   }
 }
@@ -386,7 +398,8 @@ ReadOutcome Partition::read(const ReadRequest& request) {
                                     .is_one_batch_required = request.is_one_batch_guaranteed,
                                     .is_memory_required = request.is_memory_required,
                                     .is_committed = request.isolation == Isolation::kReadCommitted,
-                                    .skips_tail_cache = request.skips_tail_cache};
+                                    .skips_tail_cache = request.skips_tail_cache,
+                                    .bytes_min = request.bytes_min};
   if (is_remote) {
     outcome.remote = std::make_unique<RemoteRead>(wanted, stamp());
     return outcome;
@@ -395,8 +408,7 @@ ReadOutcome Partition::read(const ReadRequest& request) {
   if (!result) {
     outcome.error = read_error(result.error());
   } else if (*result) {
-    outcome.records = std::move((*result)->records);
-    outcome.aborted = std::move((*result)->aborted);
+    take_read_result(std::move(**result), wanted, replica_.stored(), outcome);
   } else {
     outcome.cold = std::make_unique<ColdRead>(replica_.log->view(), wanted, stamp(), std::nullopt);
   }
@@ -415,8 +427,7 @@ bool Partition::finish_read(ReadOutcome& outcome) {
   base::Result<storage::ReadResult>& result = *cold->result;
   if (cold->stamp != stamp() || (!result && result.error().code() == base::Errc::kConflict)) return false;
   if (result) {
-    outcome.records = std::move(result->records);
-    outcome.aborted = std::move(result->aborted);
+    take_read_result(std::move(*result), cold->request, replica_.stored(), outcome);
   } else {
     outcome.error = read_error(result.error());
   }
@@ -429,8 +440,7 @@ bool Partition::finish_remote_read(ReadOutcome& outcome, base::Result<storage::R
   const std::unique_ptr<RemoteRead> remote = std::move(outcome.remote);
   if (remote->stamp != stamp() || remote->request.from < replica_.log->log_start_offset()) return false;
   if (result) {
-    outcome.records = std::move(result->records);
-    outcome.aborted = std::move(result->aborted);
+    take_read_result(std::move(*result), remote->request, replica_.stored(), outcome);
   } else {
     const bool is_loading = result.error().code() == base::Errc::kUnavailable;
     outcome.error = is_loading ? ErrorCode::kReplicaNotAvailable : ErrorCode::kKafkaStorageError;

@@ -446,6 +446,12 @@ void PartitionSet::check_lease() {
   });
 }
 
+void PartitionSet::keep_marks() {
+  for (const PartitionKey& key : keys(Sweep::kIsr)) {
+    if (Leader* leader = find_leader(key)) leader->acknowledgements().keep_mark(reactor_.now());
+  }
+}
+
 void PartitionSet::set_lost_leaders(std::set<kafka::NodeId> leaders) {
   if (leaders == lost_leaders_) return;
   lost_leaders_ = std::move(leaders);

@@ -4,6 +4,7 @@
 // Lifetime: owned by ReplicaManager. stop() answers everybody who waits with NOT_LEADER_OR_FOLLOWER.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -167,10 +168,15 @@ class PartitionSet {
   bool has_waiting_writes() const { return waiting_writes_ > 0; }
   // Answers the acks=1 requests that no longer have to wait, because the lease or a mark was confirmed.
   void check_lease();
+  // Marks the partitions that have acknowledged records above the high watermark.
+  void keep_marks();
   // These leaders do not respond, and may have removed this broker from their ISRs without its knowledge.
   void set_lost_leaders(std::set<kafka::NodeId> leaders);
   bool is_leader_lost(kafka::NodeId leader) const { return lost_leaders_.contains(leader); }
   // Null: no transaction begins here. Outlives this.
+  // This is follower.fetch.last.tiered.offset.enable. Any thread may set it.
+  void set_skips_uploaded_records(bool is_enabled) { skips_uploaded_records_ = is_enabled; }
+  bool skips_uploaded_records() const { return skips_uploaded_records_; }
   void set_verification_terms(const VerificationTerms* terms) { verifications_.set_terms(terms); }
   // Null: any number of reads may wait for the disk at once. Outlives this.
   void set_disk_reads(DiskReads* reads) { disk_reads_ = reads; }
@@ -228,6 +234,7 @@ class PartitionSet {
   kafka::Decompressor decompressor_;
   PeersPtr peers_;
   SendProposal send_proposal_;
+  std::atomic<bool> skips_uploaded_records_ = false;
   ReplicationQuotas* quotas_ = nullptr;
   std::size_t waiting_writes_ = 0;
   std::set<kafka::NodeId> lost_leaders_;

@@ -9,14 +9,6 @@
 
 namespace penstock::replication {
 
-namespace {
-
-// Replicas catch up one after another. Short waits admit the next ones without closing the connection.
-constexpr std::int32_t kShortFetchWaitMs = 50;
-constexpr base::Duration kShortWaitsTime = base::seconds(2);
-
-}  // namespace
-
 ReplicaFetcher::ReplicaFetcher(Parts parts, std::unique_ptr<FetchChannel> channel)
     : parts_(std::move(parts)), state_(parts_.set, parts_.options), channel_(std::move(channel)) {}
 
@@ -31,7 +23,8 @@ void ReplicaFetcher::stop() {
 }
 
 void ReplicaFetcher::wake() {
-  if (waiter_) reactor().post([done = *waiter_] { done.set(true); });
+  if (const auto waiter = std::exchange(waiter_, std::nullopt))
+    reactor().post([waiter] { waiter->set(true); });
 }
 
 base::Duration ReplicaFetcher::overdue() const {
@@ -47,15 +40,13 @@ void ReplicaFetcher::reconnect_if_overdue() {
 }
 
 void ReplicaFetcher::add(const PartitionKey& key, std::string topic, kafka::LeaderEpoch epoch) {
-  if (state_.add(key, std::move(topic), epoch) && is_in_flight_) interrupt_soon();
+  if (state_.add(key, std::move(topic), epoch)) interrupt_soon();
   wake();
 }
 
 void ReplicaFetcher::adopt(FetcherState::Released partitions) {
   state_.adopt(std::move(partitions));
-  const base::MonoTime now = reactor().now();
-  const bool has_short_wait = now < std::exchange(short_waits_until_, now + kShortWaitsTime);
-  if (is_in_flight_ && !has_short_wait) interrupt_soon();
+  interrupt_soon();
   wake();
 }
 
@@ -97,6 +88,7 @@ aio::Task<base::Result<>> ReplicaFetcher::restart_log(TieredRestart restart) {
 }
 
 void ReplicaFetcher::interrupt_soon() {
+  if (!is_in_flight_ || std::exchange(interrupted_request_, requests_) == requests_) return;
   reactor().call_after(kInterruptAfter, [weak = weak_from_this(), request = requests_] {
     const auto self = weak.lock();
     if (!self || !self->is_in_flight_ || self->requests_ != request) return;
@@ -160,8 +152,6 @@ aio::Task<> ReplicaFetcher::fetch(kafka::Endpoint leader, kafka::FetchRequest re
   if (!unanswered_since_) unanswered_since_ = reactor().now();
   ++requests_;
   is_in_flight_ = true;
-  if (reactor().now() < short_waits_until_)
-    request.max_wait_ms = std::min(request.max_wait_ms, kShortFetchWaitMs);
   const bool is_bulk = parts_.options.fetch_class == FetchClass::kBulk;
   if (is_bulk) request.max_bytes = static_cast<std::int32_t>(window_.limit(request.max_bytes, 0));
   auto response = co_await channel_->fetch(std::move(leader), std::move(request));

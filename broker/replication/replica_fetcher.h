@@ -1,7 +1,7 @@
 // Fetches from one leader for the partitions of one reactor: the waiting around a FetcherState.
 //
 // A fetch may wait at the leader while there is nothing new. A partition that is added meanwhile does not
-// wait with it: the connection is given up after a moment, so that the next fetch names the new one.
+// wait with it: the fetch is interrupted after a moment, so that the next one names the new partition.
 //
 // Lifetime: shared with its loop, which ends at stop() and holds the gate until then.
 // Threads:  the reactor of its PartitionSet.
@@ -75,7 +75,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   std::optional<aio::Completion<bool>> waiter_;
   std::uint64_t requests_ = 0;
   std::optional<base::MonoTime> unanswered_since_;
-  base::MonoTime short_waits_until_ = base::MonoTime::min();
+  std::uint64_t interrupted_request_ = 0;
   bool is_in_flight_ = false;
   bool is_stopped_ = false;
   aio::CancelSource stopping_;

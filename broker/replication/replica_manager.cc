@@ -129,6 +129,7 @@ ReplicaManager::ReplicaManager(kafka::NodeId self, const ReplicationConfig& conf
     shards_.back()->set.set_verification_terms(&verification_terms_);
     shards_.back()->set.on_disk_failure([this](const base::Error& error) { fail(error); });
   }
+  set_skips_uploaded_records(config.skips_uploaded_records());
   set_active_files_max(active_files_max());
   set_disk_admission(std::make_shared<DiskAdmission>());
 }
@@ -144,6 +145,10 @@ void ReplicaManager::fail(const base::Error& error) {
 
 void ReplicaManager::set_disk_admission(const std::shared_ptr<DiskAdmission>& admission) {
   for (const std::unique_ptr<Shard>& shard : shards_) shard->set.set_disk_admission(admission);
+}
+
+void ReplicaManager::set_skips_uploaded_records(bool is_enabled) {
+  for (const std::unique_ptr<Shard>& shard : shards_) shard->set.set_skips_uploaded_records(is_enabled);
 }
 
 void ReplicaManager::on_damage(const Partition::DamageListener& call) {

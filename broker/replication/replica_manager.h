@@ -190,6 +190,8 @@ class ReplicaManager {
       aio::Reactor& home, PartitionKey key, Verification what);
   // transaction.partition.verification.enable. From any thread.
   void set_partitions_verified(bool is_required) { verification_terms_.is_required = is_required; }
+  // This is follower.fetch.last.tiered.offset.enable. Any thread may set it.
+  void set_skips_uploaded_records(bool is_enabled);
   // For how long readers of committed records have been held back by a transaction here, at most a few
   // seconds ago. From any thread.
   base::Duration oldest_transaction_age(std::int64_t wall_ms) const;
@@ -201,6 +203,8 @@ class ReplicaManager {
   void reconnect_overdue_fetchers(kafka::NodeId leader);
   LeaderLease& lease() { return lease_; }
   MarkedPartitions& marks() { return marks_; }
+  // Call it after the lease has ended for a shutdown, and before the controller hears of that shutdown.
+  aio::Task<> keep_marks(aio::Reactor& home);
   // Resumes when no Produce request waits for replication, or after `timeout`. A broker that has handed over
   // calls it before it closes its listeners, so that producers learn what became of their records.
   aio::Task<> drain_writes(aio::Reactor& home, base::Duration timeout);

@@ -96,6 +96,15 @@ aio::Task<std::vector<AppendOutcome>> ReplicaManager::produce(aio::Reactor& home
   });
 }
 
+aio::Task<> ReplicaManager::keep_marks(aio::Reactor& home) {
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    co_await aio::run_on(home, *shard->reactor, [&shard] {
+      shard->set.keep_marks();
+      return true;
+    });
+  }
+}
+
 aio::Task<> ReplicaManager::drain_writes(aio::Reactor& home, base::Duration timeout) {
   constexpr base::Duration kCheckInterval = base::milliseconds(10);
   const base::MonoTime deadline = home.now() + timeout;

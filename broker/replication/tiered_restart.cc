@@ -26,16 +26,23 @@ class RestartAttempt {
     if (tier == nullptr)
       co_return base::fail(base::Errc::kUnsupported,
                            "remote.log.storage.system.enable is false on this broker");
+    // This comes first, because the log start may advance. Apache Kafka answers it with an error.
+    const base::Result<kafka::Offset> uncompacted = co_await list_offset(kUncompactedTimestamp);
     RemoteTier::LeaderStarts starts;
     CO_TRY_ASSIGN(starts.log_start, co_await list_offset(kEarliestTimestamp));
     CO_TRY_ASSIGN(starts.local_start, co_await list_offset(kEarliestLocalTimestamp));
+    kafka::Offset target = starts.local_start;
+    if (restart_.skips_uploaded_records) {
+      CO_TRY_ASSIGN(const kafka::Offset pending, co_await list_offset(kEarliestPendingUploadTimestamp));
+      target = std::max(target, pending);
+    }
     Partition* partition = follower();
-    if (partition == nullptr || starts.local_start <= std::max(starts.log_start, partition->log_end_offset()))
+    if (partition == nullptr || target <= std::max(starts.log_start, partition->log_end_offset()))
       co_return base::Result<>{};
-    CO_TRY_ASSIGN(auto segments, tier->segments_reaching(*partition, starts.local_start));
-    CO_TRY_ASSIGN(const base::Uuid segment,
-                  co_await first_confirmed(std::move(segments), starts.local_start));
+    CO_TRY_ASSIGN(auto segments, tier->segments_reaching(*partition, target));
+    CO_TRY_ASSIGN(const base::Uuid segment, co_await first_confirmed(std::move(segments), target));
     CO_TRY_ASSIGN(storage::TieredStart start, co_await tier->read_start(restart_.key, segment, starts));
+    start.is_gapless = uncompacted && *uncompacted <= starts.log_start;
     partition = follower();
     if (partition == nullptr) co_return base::Result<>{};
     CO_TRY(partition->run_as_follower(&Follower::restart_after_remote, std::move(start)));
@@ -96,7 +103,7 @@ class RestartAttempt {
   }
 
   aio::Task<base::Result<base::Uuid>> first_confirmed(std::vector<RemoteTier::SegmentEnd> segments,
-                                                      kafka::Offset local_start) {
+                                                      kafka::Offset target) {
     std::map<kafka::LeaderEpoch, kafka::Offset> ends;
     for (const RemoteTier::SegmentEnd& segment : segments) {
       if (!ends.contains(segment.last_epoch)) {
@@ -106,9 +113,7 @@ class RestartAttempt {
       if (ends.at(segment.last_epoch) >= segment.end) co_return segment.id;
     }
     co_return base::fail(base::Errc::kNotFound,
-                         fmt::format("no remote segment of the leader's log reaches its local log start "
-                                     "offset {} yet",
-                                     local_start));
+                         fmt::format("no remote segment of the leader's log reaches offset {} yet", target));
   }
 
   PartitionSet& set_;

@@ -177,6 +177,7 @@ struct ReadRequest {
   bool is_memory_required = false;  // Bytes, never a range of a file.
   bool is_follower_enough = false;  // KIP-392: a replica that only follows may answer too.
   bool skips_tail_cache = false;    // See storage::ReadRequest.
+  std::int64_t bytes_min = 0;       // See storage::ReadRequest.
 };
 
 // Of a log at one moment. What was read beside the reactor counts while it is the same.
@@ -213,6 +214,9 @@ struct ReadOutcome {
   std::optional<storage::EpochEndOffset> diverging;  // KIP-320: the reader must truncate.
   std::vector<storage::AbortedTransaction> aborted;  // With kReadCommitted.
   kafka::RecordsRef records;
+  bool is_partial =
+      false;  // More records were readable, but the read stopped at its limit or at a segment's end.
+  bool is_in_older_segment = false;  // It is partial, and its segment does not grow any more.
   // Set when the records are not in memory: run it, then Partition::finish_read().
   std::unique_ptr<ColdRead> cold;
   // Set when the records are not on this disk: read them, then call Partition::finish_remote_read().

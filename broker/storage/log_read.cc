@@ -20,8 +20,9 @@ std::optional<ReadResult> read_tail(LogState& s, const ReadRequest& request, Off
   auto hit = s.tail.read(request.from, end, request.bytes_max, request.is_one_batch_required);
   if (!hit) return std::nullopt;
   s.tail.note_reader();
-  const bool is_enough = !hit->has_more || request.is_memory_required ||
-                         static_cast<std::int64_t>(hit->records.size()) >= kMemoryBytesEnough;
+  const bool is_enough =
+      !hit->has_more || request.is_memory_required ||
+      static_cast<std::int64_t>(hit->records.size()) >= std::max(kMemoryBytesEnough, request.bytes_min);
   if (!is_enough) return std::nullopt;
   ReadResult result;
   result.start = hit->start;

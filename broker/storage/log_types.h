@@ -91,6 +91,8 @@ struct ReadRequest {
   bool is_committed = false;
   // A range of a file holds no memory while a slow client reads the response.
   bool skips_tail_cache = false;
+  // The tail cache does not serve a read of which it can return fewer bytes than these, and the file more.
+  std::int64_t bytes_min = 0;
 };
 
 struct AbortedTransaction {

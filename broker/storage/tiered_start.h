@@ -15,6 +15,8 @@ struct TieredStart {
   // These two describe the log at `local_start`.
   LeaderEpochCache epochs;
   base::Bytes producer_snapshot;
+  // The leader has proved that compaction removed nothing from the remote offsets.
+  bool is_gapless = false;
 };
 
 }  // namespace penstock::storage

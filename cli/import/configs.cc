@@ -45,7 +45,7 @@ constexpr DroppedConfigs kDroppedBrokerConfigs[] = {
      "remote.log.storage. "
      "remote.log.manager.copier. remote.log.manager.copy.quota. remote.log.manager.expiration. "
      "remote.log.manager.fetch.quota. remote.log.manager.follower. remote.log.manager.task.retry. "
-     "remote.log.manager.thread. rlmm.config. rsm.config. follower.fetch.last.tiered.offset.enable",
+     "remote.log.manager.thread. rlmm.config. rsm.config.",
      Severity::kNote, "Tiered storage is built in, and does not use this config.", kNoAction},
     {"broker.rack", Severity::kNote, "A broker's rack comes from a label of its Kubernetes node.",
      "For rack awareness, set spec.rack."},

@@ -40,6 +40,7 @@ Outcome run_flips(std::uint64_t seed);
 Outcome run_groups(std::uint64_t seed);
 Outcome run_growth(std::uint64_t seed);
 Outcome run_load(std::uint64_t seed);
+Outcome run_scale(std::uint64_t seed);
 Outcome run_membership(std::uint64_t seed);
 Outcome run_mirror(std::uint64_t seed);
 Outcome run_mirror_outcomes(std::uint64_t seed);

@@ -173,6 +173,8 @@ const std::vector<Scenario>& scenarios() {
       {"disks", "three voters and a broker: copied, rolled back, damaged and full disks", run_disks},
       {"files", "three voters and a broker: files that are removed, emptied or truncated", run_files},
       {"load", "three brokers, hundreds of topics: config changes, restarts, controllers that die", run_load},
+      {"scale", "three brokers, hundreds of quiet partitions: the work of new topics and of a restart",
+       run_scale},
       {"voters", "three brokers, three replicas: machines lost with their disks, and the faults of quorum",
        run_voters},
       {"isr", "three brokers, three replicas: replicas that start anew while they are proposed for the ISR",

@@ -49,7 +49,7 @@ std::optional<Record> record_demotions(const ControllerView& view) {
 
 bool relieve_demoted(const ControllerView& view, Records& records) {
   const TopicRules defaults = view.rules_of("");
-  return view.image.for_each_topic_from({}, [&](const Topic& topic) {
+  return view.for_each_topic_busy_first({}, [&](const Topic& topic) {
     std::optional<TopicRules> rules;
     for (std::int32_t i = 0; i < topic.partition_count(); ++i) {
       const Partition* partition = topic.partition(kafka::PartitionId(i));

@@ -108,8 +108,11 @@ Decision<kafka::ElectLeadersResponse> decide(const ControllerView& view,
 
 Records balance_leaders(const ControllerView& view, const BrokerHeartbeats& heartbeats, base::MonoTime now) {
   Records records;
-  view.image.for_each_topic([&](const Topic& topic) {
-    for (std::int32_t i = 0; i < topic.partition_count() && records.size() < kElectionsPerRound; ++i) {
+  // A round requests no more handovers than a leader receives at once.
+  const std::uint64_t deferrals_end = view.handovers.deferrals() + kHandoversPerResponseMax;
+  view.for_each_topic_busy_first({}, [&](const Topic& topic) {
+    for (std::int32_t i = 0; i < topic.partition_count(); ++i) {
+      if (records.size() >= kElectionsPerRound || view.handovers.deferrals() >= deferrals_end) return false;
       const Partition* partition = topic.partition(kafka::PartitionId(i));
       if (partition == nullptr || is_preferred_leader(*partition)) continue;
       const bool is_found = partition->replicas.empty() ||
@@ -117,6 +120,7 @@ Records balance_leaders(const ControllerView& view, const BrokerHeartbeats& hear
       if (is_found)
         (void)elect_leader(view, topic.name, i, false, records);  // Who cannot now may at the next round.
     }
+    return true;
   });
   return records;
 }

@@ -21,6 +21,16 @@ bool fit_one_operation(const Records& records) {
   });
 }
 
+bool ControllerView::for_each_topic_busy_first(const base::Uuid& first,
+                                               const std::function<bool(const Topic&)>& visit) const {
+  const auto& busy = demotions.reports().busy_topics();
+  for (const auto& [id, brokers] : busy) {
+    if (const auto topic = image.topic(id); topic != nullptr && !visit(*topic)) return false;
+  }
+  return image.for_each_topic_from(
+      first, [&](const Topic& topic) { return busy.contains(topic.id) || visit(topic); });
+}
+
 bool ControllerView::is_elr_enabled() const { return image.feature_level(kElrVersion) > 0; }
 
 bool ControllerView::is_active(std::int32_t broker) const {

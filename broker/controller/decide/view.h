@@ -112,6 +112,9 @@ struct ControllerView {
   Handovers& handovers;  // Decisions request the handovers that they wait for.
   base::Random& random;  // For new ids, and where placement begins.
 
+  // Visits the topics with recent traffic, and then the others as MetadataImage::for_each_topic_from() does.
+  bool for_each_topic_busy_first(const base::Uuid& first,
+                                 const std::function<bool(const Topic&)>& visit) const;
   bool is_elr_enabled() const;
   TopicRules rules_of(const std::string& topic) const;
   // The same for many topics; `defaults` is rules_of(""), the rules of those without configs.

@@ -47,6 +47,8 @@ constexpr std::int32_t kWaitMsMax = 300'000;
 // This is about what a partition takes while its fetch waits. An idle one is only a row of the request.
 constexpr std::size_t kFetchedPartitionCostBytes = 1200;
 constexpr std::size_t kIdlePartitionCostBytes = 128;
+// Older clients do not retry KAFKA_STORAGE_ERROR.
+constexpr std::int16_t kFirstFetchVersionWithStorageError = 6;
 constexpr std::int16_t kFirstFetchVersionById = 13;
 
 // Shortens a wait so that those of idle followers end together. Waking a reactor costs more than such a round
@@ -298,6 +300,7 @@ class Fetch {
     plan.deadline =
         here_.now() +
         base::milliseconds(terms_.is_follower() ? aligned_wait_ms(wait_ms, here_.wall_ms()) : wait_ms);
+    plan.interrupted = session_.interrupted;
     if (session_.idle) {
       plan.idle = session_.idle;
       plan.take_woken = [this, &poll] {
@@ -375,6 +378,7 @@ class Fetch {
     item.key = key;
     item.request.offset = kafka::Offset(target.partition.fetch_offset);
     item.request.bytes_max = std::max(target.partition.partition_max_bytes, 0);
+    item.request.bytes_min = terms_.bytes_min;
     item.request.isolation = terms_.isolation;
     item.request.current_leader_epoch = kafka::LeaderEpoch(target.partition.current_leader_epoch);
     item.request.last_fetched_epoch = kafka::LeaderEpoch(target.partition.last_fetched_epoch);
@@ -440,6 +444,9 @@ class Fetch {
       }
     }
     if (outcome.read.preferred_reader != kafka::kNoNode) zone_.note_redirect(key_of(target));
+    if (outcome.read.error == ErrorCode::kKafkaStorageError &&
+        context_.api_version < kFirstFetchVersionWithStorageError)
+      outcome.read.error = ErrorCode::kNotLeaderOrFollower;
     if (!outcome.read.is_ok()) count_error(outcome.read.error);
     results_[i] = fetch_answer_of(target.partition.partition, outcome, terms_.isolation);
     if (context_.api_version < 12 || !tells_leader(outcome.read.error)) return;

@@ -22,6 +22,8 @@ constexpr std::int32_t kNoSession = 0;
 constexpr std::int16_t kFirstFetchWithTopicIds = 13;
 // A session that was not used for so long gives way to any other.
 constexpr base::Duration kIdleMax = std::chrono::minutes(2);
+// A follower that restarts leaves large sessions behind, and its new ones need their slots.
+constexpr base::Duration kFollowerIdleMax = base::seconds(10);
 constexpr std::size_t kTopicNameMax = 249;
 
 std::int32_t next_epoch(std::int32_t epoch) {
@@ -144,6 +146,10 @@ void FetchSessionCache::Session::wake_all() {
   for (auto& [key, known] : partitions) activate(known);
 }
 
+bool FetchSessionCache::Session::is_unused(base::MonoTime now) const {
+  return now - used_at > (is_privileged ? kFollowerIdleMax : kIdleMax);
+}
+
 FetchContext FetchSessionCache::refuse(ErrorCode error) const {
   FetchContext context;
   context.kind = FetchKind::kRefused;
@@ -170,7 +176,10 @@ FetchContext FetchSessionCache::begin(FetchRequest& request, std::int16_t versio
   }
   if (!is_found) return refuse(ErrorCode::kFetchSessionIdNotFound);
   Session& session = found->second;
-  if (session.epoch != request.session_epoch) return refuse(ErrorCode::kInvalidFetchSessionEpoch);
+  if (session.epoch != request.session_epoch) {
+    if (session.epoch == next_epoch(request.session_epoch)) std::exchange(session.interruption, {}).cancel();
+    return refuse(ErrorCode::kInvalidFetchSessionEpoch);
+  }
   if (session.has_topic_ids != context.has_topic_ids) return refuse(ErrorCode::kFetchSessionTopicIdError);
   const bool fits = update(session, request);
   if (session.partitions.empty()) {
@@ -188,6 +197,7 @@ FetchContext FetchSessionCache::begin(FetchRequest& request, std::int16_t versio
   context.kind = FetchKind::kIncremental;
   context.session_id = request.session_id;
   context.session_epoch = session.epoch;
+  if (session.is_privileged) context.interrupted = session.interruption.token();
   if (conditions != session.conditions) {
     session.conditions = std::move(conditions);
     session.wake_all();
@@ -344,7 +354,7 @@ bool FetchSessionCache::push_out_one(bool is_privileged, std::size_t partitions,
   for (auto entry = sessions_.begin(); entry != sessions_.end(); ++entry) {
     const Session& session = entry->second;
     if (session.is_privileged != is_privileged) continue;
-    if (now - session.used_at > kIdleMax) {
+    if (session.is_unused(now)) {
       victim = entry;
       break;
     }
@@ -361,7 +371,7 @@ bool FetchSessionCache::push_out_one(bool is_privileged, std::size_t partitions,
 void FetchSessionCache::close_unused(base::MonoTime now) {
   for (auto entry = sessions_.begin(); entry != sessions_.end();) {
     const auto session = entry++;
-    if (now - session->second.used_at > kIdleMax) close(session);
+    if (session->second.is_unused(now)) close(session);
   }
 }
 

@@ -19,6 +19,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/aio/cancel.h"
 #include "base/aio/reactor.h"
 #include "base/aio/task.h"
 #include "base/clock.h"
@@ -54,6 +55,8 @@ struct FetchContext {
   std::size_t partition_count = 0;  // It includes the idle partitions.
   // It is null unless idle partitions were left out of the targets.
   std::shared_ptr<replication::IdlePartitions> idle;
+  // It is cancelled when another request repeats the session epoch of this follower's fetch.
+  aio::CancelToken interrupted;
 };
 
 // Lists the targets in which a fetch found nothing to return.
@@ -128,6 +131,7 @@ class FetchSessionCache {
     std::map<Key, Remembered> partitions;
     std::map<std::uint64_t, Remembered*> active;  // These are the partitions that are not idle, by turn.
     std::shared_ptr<replication::IdlePartitions> idle;
+    aio::CancelSource interruption;
     // Without topic IDs, this has the topics that were watched since the cluster last deleted one.
     std::map<base::Uuid, std::string> topic_names;
 
@@ -137,6 +141,8 @@ class FetchSessionCache {
     // Returns the idle partitions that have changed, which are active now.
     std::vector<const Remembered*> wake();
     void wake_all();
+    // Returns whether it has been unused for long enough to give way to any other session.
+    bool is_unused(base::MonoTime now) const;
   };
 
   FetchContext refuse(kafka::ErrorCode error) const;

@@ -1,6 +1,7 @@
 #include "broker/handlers/records/replica_waits.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/assert.h"
@@ -77,9 +78,9 @@ bool ReplicaWaits::is_held(const Lane& lane, std::uint64_t client) {
                              [client](const Waiter& waiter) { return waiter.client == client; });
 }
 
-aio::Task<> ReplicaWaits::hold(Lane& lane, kafka::Offset wanted_offset, std::optional<std::uint64_t> client) {
-  const aio::Completion<bool> done;
-  lane.waiters.push_back({.wanted_offset = wanted_offset, .client = client, .done = done});
+aio::Task<> ReplicaWaits::hold(Lane& lane, Waiter waiter) {
+  const aio::Completion<bool> done = waiter.done;
+  lane.waiters.push_back(std::move(waiter));
   const aio::TimerId timer = lane.reactor->call_after(kWaitMax, [this, &lane] {
     log.warn("Replicas are not ready {} s after a metadata update; no longer holding {} requests for them",
              kWaitMax / base::seconds(1), lane.waiters.size());
@@ -90,13 +91,22 @@ aio::Task<> ReplicaWaits::hold(Lane& lane, kafka::Offset wanted_offset, std::opt
   lane.reactor->cancel(timer);
 }
 
-// A resumed request runs inside set(), and may start another one that joins the end of the queue.
+// A large change takes many images, and a request waits only for those that have its partitions. A resumed
+// request runs inside set(), and may start another one that joins the end of the queue.
 void ReplicaWaits::release(Lane& lane) {
-  while (!lane.waiters.empty()) {
-    const bool is_ready = lane.waiters.front().wanted_offset <= watch_applied(lane)->last_offset();
-    if (!is_ready && !lane.has_timed_out && !lane.is_stopped) return;
-    const aio::Completion<bool> done = lane.waiters.front().done;
-    lane.waiters.pop_front();
+  std::set<std::uint64_t> held_clients;
+  for (auto waiter = lane.waiters.begin(); waiter != lane.waiters.end();) {
+    const metadata::ImagePtr applied = watch_applied(lane);
+    std::vector<replication::PartitionKey>& pending = waiter->pending;
+    while (!pending.empty() && !is_pending(lane, *applied, *waiter->image, pending.back()))
+      pending.pop_back();
+    if (!pending.empty() || (waiter->client && held_clients.contains(*waiter->client))) {
+      if (waiter->client) held_clients.insert(*waiter->client);
+      ++waiter;
+      continue;
+    }
+    const aio::Completion<bool> done = waiter->done;
+    waiter = lane.waiters.erase(waiter);
     done.set(true);
   }
 }

@@ -12,7 +12,7 @@
 
 #include <atomic>
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -32,7 +32,7 @@ class ReplicaWaits {
 
   ReplicaWaits(kafka::NodeId self, const std::vector<aio::Reactor*>& lanes);
 
-  // The replicas are now what `image` says. Resumes the requests that waited for it, in order of arrival.
+  // The replicas are now what `image` says. Resumes the requests whose replicas are ready.
   void set_applied(const metadata::ImagePtr& image);
   // Resumes all requests, and holds no more.
   void stop();
@@ -47,26 +47,28 @@ class ReplicaWaits {
                           const Items& items, std::optional<std::uint64_t> client = std::nullopt) {
     if (waits == nullptr) co_return;
     Lane& lane = waits->lane_of(here);
-    bool is_pending = false;
+    std::vector<replication::PartitionKey> pending;
     if (image.last_offset().value() > waits->applied_offset_.load(std::memory_order_acquire)) {
       const metadata::ImagePtr applied = waits->watch_applied(lane);
-      for (const auto& item : items)
-        is_pending = is_pending || waits->is_pending(lane, *applied, image, key_of(item));
+      for (const auto& item : items) {
+        if (waits->is_pending(lane, *applied, image, key_of(item))) pending.push_back(key_of(item));
+      }
     }
-    if (!is_pending && !(client && is_held(lane, *client))) co_return;
-    co_await waits->hold(lane, is_pending ? image.last_offset() : kafka::kNoOffset, client);
+    if (pending.empty() && !(client && is_held(lane, *client))) co_return;
+    co_await waits->hold(lane, {.image = &image, .pending = std::move(pending), .client = client});
   }
 
  private:
   struct Waiter {
-    kafka::Offset wanted_offset;
+    const metadata::MetadataImage* image = nullptr;
+    std::vector<replication::PartitionKey> pending;
     std::optional<std::uint64_t> client;
-    aio::Completion<bool> done;
+    aio::Completion<bool> done{};
   };
   struct Lane {
     aio::Reactor* reactor = nullptr;
     bool is_watching = false;  // `mutex_` guards it.
-    std::deque<Waiter> waiters;
+    std::list<Waiter> waiters;
     bool has_timed_out = false;
     bool is_stopped = false;
   };
@@ -79,7 +81,7 @@ class ReplicaWaits {
   bool is_pending(const Lane& lane, const metadata::MetadataImage& applied_image,
                   const metadata::MetadataImage& image, const replication::PartitionKey& key) const;
   static bool is_held(const Lane& lane, std::uint64_t client);
-  aio::Task<> hold(Lane& lane, kafka::Offset wanted_offset, std::optional<std::uint64_t> client);
+  aio::Task<> hold(Lane& lane, Waiter waiter);
   void release(Lane& lane);
 
   const kafka::NodeId self_;

@@ -169,6 +169,7 @@ void MetadataPublisher::apply_broker_configs(const ImageUpdate& update) const {
   }
   parts_.replicas.set_throttled_rates(config.leader_throttled_rate(), config.follower_throttled_rate());
   parts_.replicas.set_partitions_verified(config.is_partition_verified());
+  parts_.replicas.set_skips_uploaded_records(config.skips_uploaded_records());
   if (parts_.on_broker_configs) parts_.on_broker_configs(properties);
 }
 

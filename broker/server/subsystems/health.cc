@@ -9,6 +9,7 @@
 #include "broker/health/limits.h"
 #include "broker/server/env/logger.h"
 #include "broker/server/publish/metadata_publisher.h"
+#include "broker/traffic/account.h"
 
 namespace penstock::server {
 
@@ -62,6 +63,10 @@ void HealthSubsystem::add_broker_parts(health::Reporter::Parts& parts) {
     if (node().is_ready) isolation_.check_soon(contact.is_cut_off(now - lease.duration()));
   };
   parts.add_marks = std::bind_front(&HealthSubsystem::add_marks, this);
+  parts.take_busy_topics = [this] {
+    traffic::Account* account = node().services.traffic;
+    return account == nullptr ? std::vector<base::Uuid>() : account->take_busy_topics();
+  };
   parts.is_disk_full = [&admission = replicas.disk_admission()] { return admission.is_exhausted(); };
   replicas.marks().require_confirmation(
       [this] { node().environment->health().post([this] { reporter_->report_soon(); }); });

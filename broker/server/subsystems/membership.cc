@@ -161,6 +161,7 @@ aio::Task<> MembershipSubsystem::controlled_shutdown() {
   if (node().services.replicas->has_failed())
     lifecycle_->set_lost_directories({uses_.storage.logs().meta().directory_id});
   if (!node().metadata_config.controlled_shutdown() || node().metadata->has_failed()) co_return;
+  co_await node().services.replicas->keep_marks(node().control());
   if (!co_await lifecycle_->controlled_shutdown(kControlledShutdownMax)) {
     log.warn("Controlled shutdown did not complete; shutting down anyway");
     co_return;

@@ -22,6 +22,7 @@ request ApiVersionsRequest key=18 valid=0-5 flexible=3+
       TopicId uuid 3+
       Partitions []int32 3+
     IsDiskFull bool 3+ default=false tag=10007@3+ ignorable
+    BusyTopics []uuid 3+ tag=10008@3+ ignorable
   struct BrokerWait 3+
     BrokerId int32 3+
     Ms int32 3+

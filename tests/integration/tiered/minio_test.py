@@ -10,11 +10,12 @@ from minio import Minio  # noqa: E402
 from odd_client import OddClient, numbered  # noqa: E402
 from penstock import kcat
 from safety import check_acked, wait_isr  # noqa: E402
-from tiered_cluster import EARLIEST, EARLIEST_LOCAL, LATEST, METADATA_TOPIC, NAME, TieredTest  # noqa: E402
+from tiered_cluster import EARLIEST, EARLIEST_LOCAL, LATEST, METADATA_TOPIC, NAME, PENDING_UPLOAD, TieredTest  # noqa: E402
 from verifiable import Writer  # noqa: E402
 
 # Failed uploads are deleted after twice the timeout.
 QUICK_FAILURES = {"penstock.object.store.timeout.ms": "1500", "penstock.object.store.attempts": "1"}
+UNCOMPACTED = -(1 << 32)
 
 
 class MinioTest(TieredTest):
@@ -52,6 +53,26 @@ class MinioTest(TieredTest):
         # Only the remote producer snapshot knows this producer.
         self.assertEqual(clients[1].produce(idempotent), "at 10")
         self.assertEqual(clients[1].produce(numbered(producer, 5)), "OUT_OF_ORDER_SEQUENCE_NUMBER")
+        self.stop()
+
+    def test_a_replaced_broker_can_skip_the_uploaded_part_of_the_local_log(self):
+        self.start(brokers=3, minio=self.minio, overrides={"follower.fetch.last.tiered.offset.enable": "true"})
+        self.create({"local.retention.ms": "-2", "segment.bytes": "1048576"}, replicas=(2, 3))
+        first, second = self.cluster.nodes[2], self.cluster.nodes[3]
+        self.write(40, size=100_000)
+        active = max(int(path.stem) for path in (first.data / f"{NAME}-0").glob("*.log"))
+        self.wait_offset(PENDING_UPLOAD, active)
+        self.assertEqual(self.list_offset(EARLIEST_LOCAL), 0)
+        second.stop()
+        self.cluster.wipe(second)
+        second.start()
+        wait_isr(self.broker, NAME, {2, 3})
+        self.assertEqual([int(path.stem) for path in (second.data / f"{NAME}-0").glob("*.log")], [active])
+        first.stop()
+        self.wait(lambda: self.leader() is second, "the new replica leads")
+        self.wait_offset(EARLIEST, 0)
+        self.wait_offset(UNCOMPACTED, 0)
+        self.check_read()
         self.stop()
 
     def test_the_records_of_a_deposed_leader_are_not_served_after_an_unclean_election(self):

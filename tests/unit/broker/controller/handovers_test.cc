@@ -153,8 +153,41 @@ TEST_F(Handover, ARestingBrokerAndTheAutomaticElectionWait) {
 }
 
 TEST_F(Handover, AControlledShutdownTakesTheFirstFollowerThatCatchesUp) {
+  mark(3);
   stopping_ = 3;
   expect_handover(1);
+}
+
+TEST_F(Handover, AControlledShutdownWaitsOnlyForTheMarksIfThereAreNone) {
+  stopping_ = 3;
+  pass();
+  EXPECT_EQ(leader(), 3);
+  EXPECT_TRUE(requests().empty());
+  pass(base::seconds(2));
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(Handover, AControlledShutdownWaitsForAMarkThatWasInFlight) {
+  stopping_ = 3;
+  pass();
+  mark(3);
+  expect_handover(1);
+}
+
+TEST_F(Handover, TheTopicsWithTrafficLeaveAFailedBrokerFirst) {
+  for (int number = 0; number < 1100; ++number) create_on(std::to_string(number), {3, 2, 1});
+  base::Uuid last;
+  controller_.image().for_each_topic([&last](const Topic& topic) { last = topic.id; });
+  reports_[3].busy_topics = {last};
+  pass();
+  reports_[3].busy_topics.clear();
+  pass();
+  silence_leader(0);
+  now_ += base::seconds(10);
+  for (const auto& [id, report] : reports_) beat(id, epochs_.at(id));
+  const Records first_batch = controller_.due_work(at()).records;
+  ASSERT_EQ(first_batch.size(), kElectionsPerRound);
+  EXPECT_EQ(std::get<kafka::PartitionChangeRecord>(first_batch.front()).topic_id, last);
 }
 
 TEST_F(Handover, AControlledShutdownWaitsForAnEligibleLeaderReplica) {
@@ -166,6 +199,7 @@ TEST_F(Handover, AControlledShutdownWaitsForAnEligibleLeaderReplica) {
 }
 
 TEST_F(Handover, AControlledShutdownSkipsAReplicaThatIsBeingRemoved) {
+  mark(3);
   reassign(Ids{1});
   stopping_ = 3;
   pass();
@@ -174,6 +208,7 @@ TEST_F(Handover, AControlledShutdownSkipsAReplicaThatIsBeingRemoved) {
 }
 
 TEST_F(Handover, AControlledShutdownEndsBeforeTheBrokerGivesUp) {
+  mark(3);
   stopping_ = 3;
   pass(base::seconds(26));
   EXPECT_EQ(leader(), 3);

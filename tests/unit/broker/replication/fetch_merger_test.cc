@@ -88,17 +88,24 @@ TEST_F(FetchMergerTest, APauseLimitsTheWaitOfTheOthers) {
 }
 
 TEST_F(FetchMergerTest, AResponseToOtherOffsetsReachesNoMemberAndEndsTheSession) {
-  merger.cancel(kFirst, now);
   submit(kFirst, 0, {{0, 5}});
   EXPECT_TRUE(respond({0}).empty());
   EXPECT_EQ(next_offsets(), (Offsets{{0, 5}, {1, 20}}));
   EXPECT_EQ(sent.session_epoch, 0);
 }
 
+TEST_F(FetchMergerTest, AnInterruptedMemberGetsTheNextResponseAndStaysInTheSession) {
+  merger.end_wait(kFirst, now);
+  const auto responses = respond({});
+  EXPECT_TRUE(responses.contains(kFirst) && !responses.contains(kSecond));
+  submit(kFirst, 1, {{2, 30}});
+  EXPECT_EQ(next_offsets(), (Offsets{{2, 30}}));
+  EXPECT_EQ(sent.session_epoch, 1);
+}
+
 TEST_F(FetchMergerTest, FailuresReachAllPendingMembersButAnInterruptReachesNone) {
   merger.on_interrupted();
   EXPECT_EQ(next_offsets().size(), 2U);
-  merger.cancel(kSecond, now);
   submit(kSecond, 0, {{1, 20}});
   EXPECT_EQ(merger.on_failure(now), (std::vector{kFirst, kSecond}));
   EXPECT_EQ(merger.due(), base::MonoTime::max());

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/work.h"
 #include "broker/replication/partition_set.h"
 #include "fixture.h"
 #include "kafka/record_batch.h"
@@ -251,7 +252,7 @@ TEST_F(FetcherStateTest, AsksFromTheEndOfTheLogAndNamesOnlyWhatChanged) {
   EXPECT_EQ(request_->replica_state.replica_epoch, kEpoch.value());
   EXPECT_EQ(request_->replica_id, -1) << "older versions only";
   EXPECT_EQ(request_->session_epoch, 0);
-  EXPECT_EQ(request_->max_wait_ms, 250);
+  EXPECT_EQ(request_->max_wait_ms, 1) << "only a fetch in a session can be interrupted";
   EXPECT_EQ(request_->topics[0].partitions[0].current_leader_epoch, 3);
   EXPECT_EQ(request_->topics[0].partitions[0].last_fetched_epoch, -1);
   respond({records_for(1, 0, 3)});
@@ -413,6 +414,52 @@ TEST_F(FetcherStateTest, ARequestThatLeavesOutAFlushingPartitionReturnsSoon) {
   }
   scheduler_.run_for(seconds(1));
   EXPECT_EQ(ask(), (std::vector<int>{0}));
+  EXPECT_EQ(request_->max_wait_ms, 250);
+}
+
+TEST_F(FetcherStateTest, APartitionIsNotExaminedDuringItsBackoff) {
+  ask();
+  respond({answer_for(0, ErrorCode::kUnknownTopicId)});
+  ask();
+  respond({});
+  const std::uint64_t examined = base::work_done.records;
+  ask();
+  EXPECT_EQ(base::work_done.records, examined);
+}
+
+TEST_F(FetcherStateTest, ALargeSessionGrowsInStepsThatDoNotWait) {
+  for (int index = 2; index < 1010; ++index) host(index);
+  EXPECT_EQ(ask().size(), FetcherState::kAdditionsMax);
+  respond({});
+  EXPECT_EQ(ask().size(), 10U);
+  EXPECT_EQ(request_->max_wait_ms, 250);
+}
+
+TEST_F(FetcherStateTest, AnEmptyTieredReplicaCopiesTheLocalLogIfItCannotSkipTheUploadedRecords) {
+  set_.set_skips_uploaded_records(true);
+  storage::LogConfig tiered;
+  tiered.is_tiered = true;
+  host(2, tiered);
+  leave_isr(2);
+  now_ = reactor_.now();
+  ask();
+  respond({records_for(2, 0, 2)});
+  EXPECT_EQ(partition(2).log_end_offset(), Offset(0));
+  const std::vector<TieredRestart> restarts = state_.take_restarts();
+  ASSERT_EQ(restarts.size(), 1U);
+  EXPECT_TRUE(restarts[0].skips_uploaded_records);
+  state_.on_restart_ended(restarts[0], base::fail(base::Errc::kUnavailable, "the bucket is down"), now_);
+  scheduler_.run_for(seconds(61));
+  now_ = reactor_.now();
+  ask();
+  respond({records_for(2, 0, 2)});
+  EXPECT_EQ(partition(2).log_end_offset(), Offset(2));
+}
+
+TEST_F(FetcherStateTest, AFetchWaitsIfTheLeaderGrantsNoSession) {
+  ask();
+  state_.on_response({}, now_, kWallMs);
+  EXPECT_EQ(ask(), (std::vector<int>{0, 1}));
   EXPECT_EQ(request_->max_wait_ms, 250);
 }
 

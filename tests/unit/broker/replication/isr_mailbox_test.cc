@@ -104,6 +104,17 @@ TEST_F(IsrMailboxTest, WhatComesMeanwhileGoesWithTheNextRequest) {
   }
 }
 
+TEST_F(IsrMailboxTest, ManyProposalsAreSentInSeveralRequests) {
+  for (int index = 0; index < 2501; ++index) mailbox_->submit({.key = key_of(index + 2)}, set_);
+  scheduler_.run_for(base::seconds(1));
+  std::size_t sent = 0;
+  for (const AlterPartitionRequest& request : requests_) {
+    EXPECT_LE(request.topics.at(0).partitions.size(), IsrMailbox::kProposalsPerRequestMax);
+    sent += request.topics.at(0).partitions.size();
+  }
+  EXPECT_EQ(sent, 2501U);
+}
+
 TEST_F(IsrMailboxTest, AsksAgainUntilThereIsADecision) {
   top_errors_ = {ErrorCode::kNotController, ErrorCode::kRequestTimedOut, ErrorCode::kStaleBrokerEpoch};
   error_ = ErrorCode::kUnknownServerError;

@@ -327,6 +327,27 @@ TEST_F(IsrTest, LateAnswersAndImagesOfOldChangeNothing) {
   EXPECT_EQ(committed(), 2) << "an image older than the answer";
 }
 
+TEST_F(IsrTest, AFollowerThatWasRemovedIsNotAwaitedUntilItFetches) {
+  lead({1, 2, 3});
+  follower(3, 0);
+  append(2);
+  follower(2, 2);
+  lead({1, 2}, 1, 2);
+  EXPECT_EQ(committed(), 2) << "broker 3 is not fenced yet";
+  follower(3, 2);
+  EXPECT_TRUE(partition_->as_leader()->is_awaited(NodeId(3), now_));
+}
+
+TEST_F(IsrTest, AFollowerThatHasJustReturnedGetsNoConsumers) {
+  IsrState isr(NodeId(1), replica_of({1, 2}, {1}, 4), now_);
+  isr.on_follower_fetch(fetch_of(2, 0), Offset(0), now_);
+  isr.settle({NodeId(1), NodeId(2)});
+  isr.on_follower_fetch(fetch_of(2, 0), Offset(0), now_ + base::seconds(9));
+  EXPECT_TRUE(isr.readers_at(Offset(0)).empty());
+  isr.on_follower_fetch(fetch_of(2, 0), Offset(0), now_ + base::seconds(10));
+  EXPECT_EQ(isr.readers_at(Offset(0)).size(), 1U);
+}
+
 TEST_F(IsrTest, TheNearestReplicaThatHasTheOffsetIsPreferred) {
   auto peers = std::make_shared<Peers>(*peers_of({1, 2, 3}));
   for (const auto& [id, rack] : {std::pair{1, "a"}, {2, "b"}, {3, "b"}})

@@ -255,6 +255,16 @@ TEST_F(LeaseTest, AHandoverIncludesTheRecordsOfEarlierLeaders) {
   EXPECT_TRUE(hand_over(2));
 }
 
+TEST_F(LeaseTest, AShutdownMarksThePartitionsWithInheritedRecords) {
+  EXPECT_EQ(produce(-1), std::nullopt);
+  lead({1, 2, 3}, 3);
+  set_.keep_marks();
+  EXPECT_TRUE(marks_.list().keys.empty());
+  lease_.begin_shutdown();
+  set_.keep_marks();
+  EXPECT_EQ(marks_.list().keys, std::vector{key_of(0)});
+}
+
 TEST_F(LeaseTest, AHandoverContinuesInTheNextEpochOfTheSameLeader) {
   EXPECT_EQ(produce(), ErrorCode::kNone);
   EXPECT_FALSE(hand_over());

@@ -48,9 +48,9 @@ class LocalStartTest : public ::testing::Test {
   // Returns the state at offset 30, and leaves an open log that has only the first ten records.
   TieredStart fall_behind() {
     EXPECT_TRUE(log_->run_jobs());
-    TieredStart start{
-        Offset{0}, Offset{30}, log_->epochs(),
-        base::read_file(disk_, "/data/orders-0/00000000000000000030.snapshot", 1 << 20).value()};
+    TieredStart start{Offset{0}, Offset{30}, log_->epochs(),
+                      base::read_file(disk_, "/data/orders-0/00000000000000000030.snapshot", 1 << 20).value(),
+                      true};
     EXPECT_TRUE(log_->truncate_to(Offset{10}, DeletionReason::kDivergence));
     EXPECT_TRUE(log_->flush());
     EXPECT_TRUE(log_->run_jobs());
@@ -158,6 +158,17 @@ TEST_F(LocalStartTest, ALogContinuesBehindARemoteSegmentWithItsEpochsAndProducer
   EXPECT_EQ(log_->epoch_at(Offset{15}), LeaderEpoch{1});
   EXPECT_EQ(log_->producer_count(), 3U);
   EXPECT_EQ(log_->begin_after_remote(start).error().code(), base::Errc::kConflict);
+}
+
+TEST_F(LocalStartTest, ALogBehindARemoteSegmentIsGaplessOnlyIfTheLeaderProvesIt) {
+  TieredStart start = fall_behind();
+  ASSERT_TRUE(log_->view().is_gapless);
+  start.is_gapless = false;
+  ASSERT_TRUE(log_->begin_after_remote(start));
+  ASSERT_TRUE(log_->finish_truncation());
+  EXPECT_FALSE(log_->view().is_gapless);
+  open();
+  EXPECT_FALSE(log_->view().is_gapless);
 }
 
 // The checkpoints are those from before the restart in every case.

@@ -293,9 +293,64 @@ TEST_P(IdleFetchTest, AFollowerReturnsToTheIsrOfAnIdlePartitionOnceItIsUnfenced)
   });
   fetch();
   EXPECT_FALSE(replica(8).as_leader()->isr().is_change_under_way());
+  take_reads();
+  fetch();
+  EXPECT_EQ(take_reads(), 0) << "a fetch cannot add a fenced broker";
   replica(8).set_peers(peers_of({1, kFollower}), owner_.now());
   fetch();
   EXPECT_TRUE(replica(8).as_leader()->isr().is_change_under_way());
+  take_reads();
+  fetch();
+  EXPECT_EQ(take_reads(), 0) << "the follower has been proposed";
+  replica(8).as_leader()->on_isr_answer({.proposed_in = kafka::LeaderEpoch(4),
+                                         .proposed_on = kafka::PartitionEpoch(5),
+                                         .error = ErrorCode::kIneligibleReplica},
+                                        owner_.now());
+  fetch();
+  EXPECT_FALSE(replica(8).as_leader()->isr().is_change_under_way());
+  scheduler_.run_for(base::seconds(1));
+  fetch();
+  EXPECT_TRUE(replica(8).as_leader()->isr().is_change_under_way());
+}
+
+TEST_P(IdleFetchTest, AnAppendOvertakesThePartitionsThatOnlyHaveToBeReadAgain) {
+  const auto changes = std::make_shared<replication::IdleChanges>(owner_);
+  for (int index = 1; index <= 300; ++index) changes->add_deferred(owner_, key_of(index));
+  std::optional<std::uint64_t> round;
+  changes->add(owner_, key_of(0), 1, round);
+  const std::vector<replication::PartitionKey> first = changes->take();
+  ASSERT_EQ(first.size(), replication::IdleChanges::kDeferredPerTake + 1);
+  EXPECT_EQ(first.front(), key_of(0));
+  EXPECT_TRUE(changes->has_deferred());
+  EXPECT_EQ(first.size() + changes->take().size(), 301U);
+  EXPECT_FALSE(changes->has_deferred());
+}
+
+TEST_P(IdleFetchTest, NamingManyIdlePartitionsAgainLeavesNoReportsBehind) {
+  constexpr int kMany = 1500;
+  replication::LocalChanges changes;
+  std::map<int, std::int64_t> offsets;
+  for (int index = 0; index < kMany; ++index) {
+    offsets[index] = 0;
+    if (index < kPartitions) continue;
+    EXPECT_TRUE(builder_.replay(kafka::PartitionRecord{.partition_id = index,
+                                                       .topic_id = key_of(0).topic_id,
+                                                       .replicas = {1, kFollower},
+                                                       .isr = {1, kFollower},
+                                                       .leader = 1,
+                                                       .leader_epoch = 4}));
+    changes.hosted.push_back({replica_of({1, kFollower}, {1, kFollower}, 4, index), {}});
+  }
+  run(finish(manager_->apply(connection_, std::move(changes))), base::seconds(60));
+  images_.publish(builder_.publish());
+  open(kMany);
+  fetch(offsets);
+  fetch();
+  take_reads();
+  const auto waiting = start();
+  EXPECT_FALSE(waiting->is_done());
+  rows_of(*waiting);
+  EXPECT_EQ(take_reads(), 0);
 }
 
 TEST_P(IdleFetchTest, ALateFetchOfAnotherSessionCostsOneRead) {
@@ -376,6 +431,62 @@ TEST_P(IdleFetchTest, MinBytesAddsUpWithinAnIdlePartitionAndTheDeadlineReturnsLe
   EXPECT_TRUE(rows_of(*expiring).contains(1));
 }
 
+TEST_P(IdleFetchTest, MinBytesCountsTheRecordsBeyondAChunkOfTheTailCache) {
+  open();
+  const auto batch_bytes = batch_of(2).size();
+  next_.min_bytes = 300'000;
+  const auto waiting = start({}, 10'000);
+  append(std::vector<int>(300'000 / batch_bytes, 0));
+  EXPECT_FALSE(waiting->is_done());
+  append({0});
+  ASSERT_TRUE(waiting->is_done());
+  EXPECT_GE(rows_of(*waiting)[0].records->size(), 300'000U);
+}
+
+TEST_P(IdleFetchTest, MinBytesDoesNotWaitAtTheEndOfASegment) {
+  open();
+  on_partitions({0}, [](replication::Partition& partition) {
+    storage::LogConfig config = partition.log().config();
+    config.segment_bytes = static_cast<std::int32_t>(batch_of(2).size());
+    partition.log().set_config(config);
+  });
+  append({0, 0});
+  next_.min_bytes = 2 << 20;
+  const auto waiting = start({}, 10'000);
+  scheduler_.run_for(milliseconds(100));
+  ASSERT_TRUE(waiting->is_done());
+  EXPECT_EQ(rows_of(*waiting)[0].records->size(), batch_of(2).size());
+}
+
+TEST_P(IdleFetchTest, ARepeatedSessionEpochEndsTheWaitAndKeepsTheSession) {
+  open();
+  const auto waiting = start({}, 10'000);
+  EXPECT_FALSE(waiting->is_done());
+  --epoch_;
+  fetch();
+  EXPECT_EQ(error_, ErrorCode::kInvalidFetchSessionEpoch);
+  ASSERT_TRUE(waiting->is_done());
+  EXPECT_TRUE(rows_of(*waiting).empty());
+  EXPECT_EQ(error_, ErrorCode::kNone);
+  const auto next = start({}, 10'000);
+  EXPECT_FALSE(next->is_done());
+  append({4});
+  EXPECT_TRUE(rows_of(*next).contains(4));
+  EXPECT_EQ(take_reads(), 1);
+}
+
+TEST_P(IdleFetchTest, AClientThatDoesNotKnowStorageErrorsIsSentToAnotherLeader) {
+  is_follower_ = false;
+  is_sessionless_ = true;
+  on_partitions({0}, [](replication::Partition& partition) {
+    partition.fail({base::Errc::kCorrupt, "the log is damaged"});
+  });
+  version_ = 5;
+  EXPECT_EQ(fetch({{0, 0}})[0].error_code, kafka::to_wire(ErrorCode::kNotLeaderOrFollower));
+  version_ = 6;
+  EXPECT_EQ(fetch({{0, 0}})[0].error_code, kafka::to_wire(ErrorCode::kKafkaStorageError));
+}
+
 TEST_P(IdleFetchTest, MinBytesAddsUpOverIdlePartitions) {
   open();
   next_.min_bytes = static_cast<std::int32_t>(batch_of(2).size()) + 1;
@@ -385,17 +496,6 @@ TEST_P(IdleFetchTest, MinBytesAddsUpOverIdlePartitions) {
   append({1});
   ASSERT_TRUE(waiting->is_done());
   EXPECT_EQ(rows_of(*waiting).size(), 2U);
-}
-
-TEST_P(IdleFetchTest, APartitionIsNotIdleWhileTheFollowerIsOutsideItsIsr) {
-  on_partitions({8}, [this](replication::Partition& partition) {
-    replication::LocalReplica shrunk = replica_of({1, kFollower}, {1}, 4, 8);
-    shrunk.partition_epoch = kafka::PartitionEpoch(5);
-    partition.become_leader(shrunk, owner_.now());
-  });
-  open();
-  fetch();
-  EXPECT_EQ(take_reads(), 1);
 }
 
 TEST_P(IdleFetchTest, AForgottenPartitionWakesNoFetch) {

@@ -162,6 +162,18 @@ TEST_F(ReplicaWaitsTest, ARequestKeepsWaitingWhileAnEarlierImageIsApplied) {
   EXPECT_EQ(last_row(held).error_code, 0);
 }
 
+TEST_F(ReplicaWaitsTest, ARequestWaitsNeitherForLaterImagesNorForOtherClients) {
+  const metadata::ImagePtr earlier = images_.current();
+  publish_leaderships({3, 0, 0});
+  Running<Reply>& other = start_produce(2, "second");
+  Running<Reply>& held = start_produce(1);
+  waits_.set_applied(earlier);
+  settle();
+  EXPECT_TRUE(held.is_done());
+  EXPECT_FALSE(other.is_done());
+  apply_leadership(2, 0);
+}
+
 TEST(IdleLaneTest, AnImageWakesOnlyTheReactorsThatNeedIt) {
   aio::SimScheduler scheduler(1);
   aio::SimReactor lane(scheduler);

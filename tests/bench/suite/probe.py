@@ -26,9 +26,10 @@ class Trace:
 
 
 @contextlib.contextmanager
-def probing(bootstrap: str) -> Iterator[Trace]:
+def probing(bootstrap: str, partitions: int = PROBE_PARTITIONS, rate: int = 500) -> Iterator[Trace]:
     """The trace is complete after the block."""
-    command = [str(BENCH_PROGRAMS / "bench-probe"), "--bootstrap", bootstrap, "--topic", PROBE_TOPIC, "--partitions", str(PROBE_PARTITIONS)]
+    command = [str(BENCH_PROGRAMS / "bench-probe"), "--bootstrap", bootstrap, "--topic", PROBE_TOPIC,
+               "--partitions", str(partitions), "--rate", str(rate)]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
         try:
             if not process.stdout or process.stdout.readline() != "ready\n":

@@ -15,6 +15,8 @@ OUTAGES = "silent-leader cut-off-leader short-cut"
 PAGE_SCRIPTS = {
     "bulk-work": "tests/bench/bulk_work.py --directory RESULTS",
     "many-brokers": "tests/bench/many_brokers.py --directory DIRECTORY",
+    "partition-scale": "tests/bench/partition_scale.py --directory DIRECTORY",
+    "default-clients": "tests/bench/default_clients.py --directory DIRECTORY",
     "overload": "tests/bench/overload.py --directory DIRECTORY",
     "failover": "tests/faults/failover.py --episodes 10",
     "failover-kafka": "tests/faults/failover.py --kafka --episodes 3",
@@ -35,7 +37,7 @@ PAGE_SCRIPTS = {
     "commands": "tests/bench/commands.py",
     "planner": "bench-planner skewed",
 }
-ROOT_SCRIPTS = ("bulk-work", "overload", "outages", "outages-kafka", "distance")
+ROOT_SCRIPTS = ("bulk-work", "overload", "outages", "outages-kafka", "distance", "default-clients")
 SCRIPTS = PAGE_SCRIPTS | {
     "compaction": "tests/bench/cleaner.py --pairs 5",
     "compaction-latency": "tests/bench/cleaner.py --latency --pairs 5 --only zstd --megabytes 800",

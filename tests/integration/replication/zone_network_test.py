@@ -218,16 +218,20 @@ class FollowerFaultsTest(NetworkTest):
                   f" with it {self.extra_wait(client, 'rack', starts)}", flush=True)
 
     def extra_wait(self, client, kind, starts):
-        own, leader = (self.readers[client].received[name_of(client, one)] for one in (kind, "leader"))
+        def first_arrivals(name):
+            return {partition: dict(reversed(self.readers[client].received[name][partition])) for partition in self.ends}
+        own, leader = (first_arrivals(name_of(client, one)) for one in (kind, "leader"))
         if any(len(received[partition]) < end for received in (own, leader) for partition, end in self.ends.items()):
             return "stalled"
-        waits = [own[partition][offset][1] - leader[partition][offset][1]
+        waits = [own[partition][offset] - leader[partition][offset]
                  for partition, end in self.ends.items() for offset in range(starts[partition], end)]
         return f"{max(0, *waits):.1f} s"
 
-    def check_offsets(self):
+    def check_offsets(self, may_repeat=()):
+        def offsets(name, records):
+            return list(dict(records)) if name in may_repeat else [offset for offset, _ in records]
         wrong = [(name, partition) for readers in self.readers.values() for name, received in readers.received.items()
-                 for partition, end in self.ends.items() if [offset for offset, _ in received[partition]] != list(range(end))]
+                 for partition, end in self.ends.items() if offsets(name, received[partition]) != list(range(end))]
         self.assertEqual(wrong, [], "These consumers skipped or repeated records.")
 
     def reassign(self, *assignment):
@@ -252,7 +256,9 @@ class FollowerFaultsTest(NetworkTest):
             self.reassign([1, 2], [2, 1])
         with self.phase("Moved back", {1, 2, 3}):
             self.reassign([1, 2, 3], [2, 1, 3])
-        self.check_offsets()
+        # With client.rack, this client rebalances when the replicas' racks change. Its last commit before that leaves out
+        # a partition whose new leader epoch it is still validating, so it returns to the previous commit.
+        self.check_offsets(may_repeat=[name_of("java classic", kind) for kind in ("leader", "rack")])
 
     def leave_and_rejoin_isr(self, title, unreachable):
         with contextlib.ExitStack() as cut:

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """A broker's account of its traffic: who sees which names, its bounds, and the times of use."""
+import os
 import pathlib
 import re
 import sys
 import tempfile
 import unittest
+import unittest.mock
 import uuid
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
@@ -79,6 +81,11 @@ class TrafficTest(unittest.TestCase):
         return max(peak, self.anonymous_megabytes())
 
     def test_many_client_ids_take_little_memory(self):
+        # AddressSanitizer's quarantine and fake stacks would grow with the number of requests.
+        options = os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=0:detect_stack_use_after_return=0"
+        self.broker.stop()
+        with unittest.mock.patch.dict(os.environ, ASAN_OPTIONS=options):
+            self.broker.start()
         run([BIN / "kafka-configs", "--bootstrap-server", self.broker.bootstrap, "--alter", "--entity-type", "clients", "--entity-default",
              "--add-config", "request_percentage=1000"])
         before = self.send_as(["same"] * 2000, "warm")

@@ -173,10 +173,10 @@ class PartitionSet {
   // These leaders do not respond, and may have removed this broker from their ISRs without its knowledge.
   void set_lost_leaders(std::set<kafka::NodeId> leaders);
   bool is_leader_lost(kafka::NodeId leader) const { return lost_leaders_.contains(leader); }
-  // Null: no transaction begins here. Outlives this.
   // This is follower.fetch.last.tiered.offset.enable. Any thread may set it.
   void set_skips_uploaded_records(bool is_enabled) { skips_uploaded_records_ = is_enabled; }
   bool skips_uploaded_records() const { return skips_uploaded_records_; }
+  // Null: no transaction begins here. Outlives this.
   void set_verification_terms(const VerificationTerms* terms) { verifications_.set_terms(terms); }
   // Null: any number of reads may wait for the disk at once. Outlives this.
   void set_disk_reads(DiskReads* reads) { disk_reads_ = reads; }

@@ -46,6 +46,14 @@ class ObjectsAndGroupsTest(unittest.TestCase):
         self.assertEqual(kept, old)
         self.assertRegex(new, r"^0@8 .*'appended'")
 
+        # The heartbeat of the release's broker does not make this one a clone, which would delete no remote segments.
+        if broker.version >= 8:
+            first = f"tiered-*/0/{0:020}-*.log"
+            self.assertTrue(any(broker.store.glob(first)))
+            call(address, "DeleteRecords", 1, TimeoutMs=30_000,
+                 Topics=[{"Name": "tiered", "Partitions": [{"PartitionIndex": 0, "Offset": 2}]}])
+            wait_until(lambda: not any(broker.store.glob(first)), 60, "the first remote segment is deleted")
+
     def test_tiered_records_are_read_and_tiering_continues(self):
         self.for_each_release(self.check_tiered_topic)
 
@@ -57,6 +65,7 @@ class ObjectsAndGroupsTest(unittest.TestCase):
         broker.backup("restore", BACKUP, "--prefix", PREFIX)
         restored = cluster_content(broker.bootstrap, basic=False)
         self.assertEqual(without_ids(restored["topics"]), without_ids(expected["topics"]))
+        # From format version 8, the backup also has a user and an ACL that the source deleted later. They must not return.
         for part in ("committed offsets", "acls", "scram users", "quotas"):
             self.assertEqual(restored[part], expected[part], part)
         self.assertLessEqual(expected["broker configs"].items(), restored["broker configs"].items())
@@ -90,8 +99,16 @@ class ObjectsAndGroupsTest(unittest.TestCase):
         offsets = {group["name"]: (group["shareGroup"], group["offsets"][0]["offset"]) for group in described["groups"]}
         self.assertEqual([offsets[name] for name in ("classic", "consumer", "streams", "share")],
                          [(False, 1), (False, 2), (False, 3), (True, 4)])
+        if broker.version >= 8:
+            self.check_pin(store)
 
-    def test_the_backup_is_described(self):
+    def check_pin(self, store):
+        refused = run([BIN / "penstock", "backup", "delete", BACKUP, "--store", store, "--yes"], check=False)
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("is pinned", refused.stderr)
+        run([BIN / "penstock", "backup", "describe", BACKUP, "--store", store])
+
+    def test_the_backup_is_described_and_stays_pinned(self):
         self.for_each_release(self.check_description, "objects", prefix="other")
 
     def check_groups(self, broker, expected):

@@ -11,7 +11,8 @@ TESTS = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TESTS / "support"), str(TESTS / "fixtures")]
 import programs
 from isolation import use_default_ports
-from penstock import run
+from penstock import run, wait_until
+from write import CLIENT_SETTINGS
 
 
 def setUpModule():
@@ -43,6 +44,13 @@ class SavedResourcesTest(unittest.TestCase):
         read = run(["kcat", "-b", "localhost:9094", "-C", "-t", "orders", "-e", "-q", *(f"-X{one}" for one in options)])
         self.assertCountEqual(read.stdout.splitlines(), [f"order {i}" for i in range(12)])
 
+    def check_client_settings(self, runtime):
+        """The operator removes only the default quotas that it manages, so it must recognize those of the release's operator."""
+        manifest = runtime.manifests / "kafka.yaml"
+        self.assertIn(CLIENT_SETTINGS, manifest.read_text())
+        runtime.write(manifest, manifest.read_text().replace(CLIENT_SETTINGS, ""))
+        wait_until(lambda: not any(runtime.client_settings()), 60, lambda: f"these are removed: {runtime.client_settings()}")
+
     def check(self, release, home):
         expected = json.loads((programs.FIXTURES / release / "local.json").read_text())
         migrate(expected["resources"]["KafkaCluster/demo"]["spec"])
@@ -57,6 +65,8 @@ class SavedResourcesTest(unittest.TestCase):
             self.assertEqual(actual["cluster"], expected["cluster"])
             if not runtime.basic:
                 self.check_user(runtime)
+            if programs.format_version(release) >= 8:
+                self.check_client_settings(runtime)
         finally:
             runtime.stop()
 

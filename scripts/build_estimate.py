@@ -20,7 +20,10 @@ def cost_of(source: Path, command: str) -> float:
 
 
 class Estimate:
-    """Assumes that `jobs` compilers take the objects in the order of `costs`. Times are seconds since the start of the build."""
+    """Assumes that `jobs` compilers are always busy, and take the objects that are left in the order of `costs`.
+
+    Times are seconds since the start of the build.
+    """
 
     def __init__(self, costs: dict[str, float], jobs: int) -> None:
         self.costs = costs
@@ -33,13 +36,14 @@ class Estimate:
 
     def seconds_left(self, now: float) -> float:
         finished = dict(self.finished)
-        starts = dict(zip(self.costs, [0.0] * self.jobs + list(finished.values()), strict=False))
-        spent = sum(max(0, end - starts.get(name, end)) for name, end in finished.items())
-        slowness = (PRIOR_COST + spent) / (PRIOR_COST + sum(self.costs[name] for name in finished))
-        compilers = [0.0] * min(self.jobs, len(self.costs) + 1)
-        for name, cost in self.costs.items():
-            if name not in finished:
-                compilers[compilers.index(min(compilers))] += max(0, cost * slowness - (now - starts.get(name, now)))
+        # Ninja does not keep the order of its dry run, so only the time at which each compiler became free is known.
+        freed = ([0.0] * self.jobs + list(finished.values()))[-self.jobs:]
+        slowness = (PRIOR_COST + sum(freed)) / (PRIOR_COST + sum(self.costs[name] for name in finished))
+        left = [name for name in self.costs if name not in finished]
+        starts = dict(zip(left, freed, strict=False))
+        compilers = [0.0] * min(self.jobs, len(left) + 1)
+        for name in left:
+            compilers[compilers.index(min(compilers))] += max(0, self.costs[name] * slowness - (now - starts.get(name, now)))
         return max(compilers)
 
     def describe(self, now: float) -> str:

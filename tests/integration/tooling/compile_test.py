@@ -20,6 +20,12 @@ class CompileTest(unittest.TestCase):
         estimate.finish("b", 600)
         self.assertEqual(estimate.describe(900), "Compiled 2 of 6 objects in 900 s; about 15 min left.")
 
+    def test_the_estimate_holds_if_ninja_starts_the_objects_in_another_order(self):
+        estimate = Estimate(dict.fromkeys("abcdef", 300), jobs=2)
+        estimate.finish("f", 300)
+        estimate.finish("e", 300)
+        self.assertEqual(estimate.seconds_left(300), 600)
+
     def test_more_compilers_do_not_shorten_the_largest_object(self):
         self.assertEqual(Estimate({"a": 100, "b": 10}, jobs=64).seconds_left(0), 100)
 

@@ -50,7 +50,8 @@ bool Controller::must_wait_to_stop(const BrokerRegistration& broker, base::MonoT
 }
 
 // A broker that is shutting down has no lease. Its ISRs therefore have all that it acknowledged, except in
-// the partitions that it had marked by then, and in those where it is alone.
+// the partitions that it had marked by then, and in those where it is alone. It may also have just taken
+// over a partition from a replica whose marks are unknown.
 bool Controller::awaits_handovers(const BrokerRegistration& broker, base::MonoTime stopping_since,
                                   bool only_marked) {
   const health::HealthTable& reports = demotions_.reports();
@@ -61,7 +62,8 @@ bool Controller::awaits_handovers(const BrokerRegistration& broker, base::MonoTi
       const Partition* partition = topic.partition(kafka::PartitionId(i));
       if (partition == nullptr || partition->leader != broker.id.value()) continue;
       const bool is_needed = reports.marks().may_be_marked(broker, topic.id, i, *partition) ||
-                             (!only_marked && partition->isr.size() == 1);
+                             (!only_marked && (partition->isr.size() == 1 ||
+                                               reports.marks().lacks_marks_of_replica(*partition, image())));
       if (!is_needed && (are_marks_final || is_deferred)) continue;
       const PartitionChange change =
           view().start_change(topic, {}, i, *partition, {.leaving = broker.id.value()});

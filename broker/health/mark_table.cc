@@ -55,6 +55,14 @@ bool MarkTable::may_be_marked(const metadata::BrokerRegistration& leader, const 
   });
 }
 
+bool MarkTable::lacks_marks_of_replica(const metadata::Partition& partition,
+                                       const metadata::MetadataImage& image) const {
+  return std::ranges::any_of(partition.replicas, [&](std::int32_t id) {
+    const metadata::BrokerRegistration* broker = image.broker(kafka::NodeId(id));
+    return broker != nullptr && !broker->is_fenced && complete_marks(*broker) == nullptr;
+  });
+}
+
 bool MarkTable::may_lead_marked(const metadata::BrokerRegistration& broker,
                                 const metadata::MetadataImage& image) const {
   const Marks* marks = complete_marks(broker);

@@ -31,6 +31,9 @@ class MarkTable {
   // known to have. The list of a broker that has restarted applies until that broker is unfenced.
   bool may_be_marked(const metadata::BrokerRegistration& leader, const base::Uuid& topic_id,
                      std::int32_t index, const metadata::Partition& partition) const;
+  // Returns whether the marks of an unfenced replica are unknown, as those of Apache Kafka always are.
+  bool lacks_marks_of_replica(const metadata::Partition& partition,
+                              const metadata::MetadataImage& image) const;
   // Returns false only if it is certain that the broker leads no partition that it has marked.
   bool may_lead_marked(const metadata::BrokerRegistration& broker,
                        const metadata::MetadataImage& image) const;

@@ -167,6 +167,13 @@ TEST_F(Handover, AControlledShutdownWaitsOnlyForTheMarksIfThereAreNone) {
   EXPECT_EQ(leader(), 2);
 }
 
+TEST_F(Handover, AControlledShutdownHandsOverIfTheMarksOfAnEarlierLeaderAreUnknown) {
+  reports_[1].has_marks = false;
+  ++reports_[1].marks_version;
+  stopping_ = 3;
+  expect_handover(2);
+}
+
 TEST_F(Handover, AControlledShutdownWaitsForAMarkThatWasInFlight) {
   stopping_ = 3;
   pass();

@@ -96,10 +96,9 @@ class PartitionCopy {
     bool is_proved = false;
     CO_TRY(co_await cluster.retry("cannot read " + partition.name(), [&]() -> aio::Task<base::Result<>> {
       if (!cluster.image()->topic(partition.topic->id)) co_return base::Result<>{};
-      const auto from =
-          co_await cluster.list_offsets(cluster.image(), {partition}, replication::kUncompactedTimestamp);
-      if (!from && from.error().code() != base::Errc::kInvalidArgument) co_return base::fail(from.error());
-      is_proved = from && from->front() <= entry_.start_offset;
+      CO_TRY_ASSIGN(const auto from, co_await cluster.list_offsets(cluster.image(), {partition},
+                                                                   replication::kUncompactedTimestamp));
+      is_proved = from.front() >= 0 && from.front() <= entry_.start_offset;
       co_return base::Result<>{};
     }));
     co_return is_proved;

@@ -26,7 +26,7 @@ class RestartAttempt {
     if (tier == nullptr)
       co_return base::fail(base::Errc::kUnsupported,
                            "remote.log.storage.system.enable is false on this broker");
-    // This comes first, because the log start may advance. Apache Kafka answers it with an error.
+    // This comes first, because the log start may advance. It fails if the leader is Apache Kafka.
     const base::Result<kafka::Offset> uncompacted = co_await list_offset(kUncompactedTimestamp);
     RemoteTier::LeaderStarts starts;
     CO_TRY_ASSIGN(starts.log_start, co_await list_offset(kEarliestTimestamp));

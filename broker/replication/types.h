@@ -240,7 +240,9 @@ inline constexpr std::int64_t kEarliestLocalTimestamp = -4;
 inline constexpr std::int64_t kLatestTieredTimestamp = -5;
 inline constexpr std::int64_t kEarliestPendingUploadTimestamp = -6;
 // Kafka does not have this one. It returns an offset from which on compaction has provably removed nothing.
-inline constexpr std::int64_t kUncompactedTimestamp = -(std::int64_t{1} << 32);
+// It is a time that no record has, so a leader without this query returns -1. For an unknown negative value,
+// Kafka 3.7 and 3.8 would return their first record.
+inline constexpr std::int64_t kUncompactedTimestamp = 0x7fff'ffff'7065'6e73;
 
 }  // namespace penstock::replication
 

@@ -57,8 +57,6 @@ bool is_too_new(std::int64_t timestamp, std::int16_t version) {
       return version < 9;
     case replication::kEarliestPendingUploadTimestamp:
       return version < 11;
-    case replication::kUncompactedTimestamp:
-      return false;
     default:
       return timestamp < replication::kEarliestPendingUploadTimestamp;
   }

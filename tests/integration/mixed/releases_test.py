@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Clusters of Kafka 3.7 to 4.2, formatted by their own release with its default features, are replaced by Penstock node by node
 and back again. Groups and transactions stay in use, no client restarts, and nothing is lost."""
+import pathlib
 import re
 import shutil
 import sys
@@ -12,6 +13,7 @@ from all_groups import TOPICS, AllGroups
 from cluster import Cluster, KafkaNode, kafka_release
 from penstock import BIN, kcat, run, wait_until
 from safety import wait_isr, wait_replicas_equal
+from secure import Client
 
 NODES = (1, 2, 3)
 INTERNAL = {"offsets.topic": "__consumer_offsets", "transaction.state.log": "__transaction_state"}
@@ -98,10 +100,21 @@ class ReleasesTest(unittest.TestCase):
         wait_replicas_equal(self.cluster.nodes.values(), "numbers", 3)
         print(f"{acknowledged} records were acknowledged and delivered", flush=True)
 
+    def check_only_penstock_proves_that_nothing_was_compacted(self):
+        header = (pathlib.Path(__file__).resolve().parents[3] / "broker/replication/types.h").read_text()
+        timestamp = int(re.search(r"kUncompactedTimestamp = (.+);", header)[1].replace("'", ""), 0)
+        partitions = [{"PartitionIndex": index, "Timestamp": timestamp} for index in range(3)]
+        for node in self.cluster.nodes.values():
+            with Client(node.port) as client:
+                topic, = client.call("ListOffsets", 2, ReplicaId=-1, Topics=[{"Name": "numbers", "Partitions": partitions}])["Topics"]
+            offsets = {row["Offset"] for row in topic["Partitions"] if not row["ErrorCode"]}
+            self.assertEqual(offsets, {-1 if isinstance(node, KafkaNode) else 0})
+
     def replace_and_revert(self, version, level, of_kafka=NODES, is_killed=False, **options):
         self.start(version, of_kafka, **options)
         before = levels(self.cluster.nodes[1])
         self.assertEqual(before["metadata.version"], level)
+        self.check_only_penstock_proves_that_nothing_was_compacted()
         for number in of_kafka * 2:
             self.replace(number, is_killed)
         self.check_nothing_is_lost()

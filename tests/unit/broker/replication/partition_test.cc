@@ -154,6 +154,7 @@ TEST_F(TieredPartitionTest, ListOffsetsTellsTheTwoStartsApart) {
   };
   EXPECT_EQ(list(kEarliestTimestamp), std::pair(Offset(0), LeaderEpoch(0)));
   EXPECT_EQ(list(kEarliestLocalTimestamp), std::pair(Offset(4), LeaderEpoch(1)));
+  EXPECT_EQ(list(kUncompactedTimestamp).first, Offset(0));
 }
 
 TEST_F(PartitionTest, AloneTheHighWatermarkFollowsTheLogAtOnce) {

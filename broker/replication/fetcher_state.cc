@@ -36,6 +36,7 @@ constexpr base::Duration kRefetchWaitMax = base::milliseconds(20);
 // Each restart takes a connection to the leader, and downloads the indexes of one segment.
 constexpr std::size_t kRestartsMax = 4;
 // If no replica could skip its uploaded records for this long, the fetcher copies whole local logs instead.
+// After as long again, new replicas try to skip once more.
 constexpr base::Duration kSkipTimeout = base::seconds(60);
 // The pause after a failed refetch starts at one second and doubles up to about an hour.
 constexpr aio::Backoff kRefetchBackoff(base::seconds(1), base::seconds(4096));
@@ -368,10 +369,16 @@ void FetcherState::take(const PartitionKey& key, const Answer& answer, std::opti
   }
 }
 
+base::Duration FetcherState::skips_failing_for(base::MonoTime now) const {
+  const base::Duration time = now - skips_failing_since_.value_or(now);
+  return time > 2 * kSkipTimeout ? base::Duration::zero() : time;
+}
+
 bool FetcherState::skips_uploaded_records(const Partition& partition, const Followed& followed) const {
   const storage::Log& log = partition.log();
   if (!log.config().is_tiered || !set_.skips_uploaded_records() || followed.has_skipped) return false;
-  if (skips_failing_since_ && set_.reactor().now() - *skips_failing_since_ > kSkipTimeout) return false;
+  // Producers may already be waiting for a replica that has caught up.
+  if (followed.has_caught_up || skips_failing_for(set_.reactor().now()) > kSkipTimeout) return false;
   return log.local_start_offset() == log.log_end_offset() && !log.config().may_be_compacted() &&
          partition.is_out_of_sync_follower();
 }
@@ -575,7 +582,7 @@ void FetcherState::on_restart_ended(const TieredRestart& restart, const base::Re
   followed.needs_restart = false;
   if (restart.skips_uploaded_records) {
     followed.has_skipped = outcome.has_value();
-    skips_failing_since_ = outcome ? std::nullopt : std::optional(skips_failing_since_.value_or(now));
+    skips_failing_since_ = outcome ? std::nullopt : std::optional(now - skips_failing_for(now));
   }
   // During a long pause, the leader's local retention could pass the new end of this log again.
   if (outcome) followed.failures = 0;
@@ -584,8 +591,9 @@ void FetcherState::on_restart_ended(const TieredRestart& restart, const base::Re
   if (outcome || followed.failures < kRefusalsMax) return;
   logger.warn(
       "Failed to restart the log of {}-{} from remote storage: {}; the replica stays out of sync and "
-      "retries",
-      restart.topic, restart.key.partition, outcome.error().what());
+      "retries{}",
+      restart.topic, restart.key.partition, outcome.error().what(),
+      restart.skips_uploaded_records ? " for a minute, and then copies the leader's local log" : "");
 }
 
 bool FetcherState::is_throttled(const Partition& partition, const Followed& followed,

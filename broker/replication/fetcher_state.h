@@ -156,6 +156,7 @@ class FetcherState {
                     std::int64_t wall_ms);
   // Returns whether an empty replica starts behind the last uploaded segment (KIP-1023).
   bool skips_uploaded_records(const Partition& partition, const Followed& followed) const;
+  base::Duration skips_failing_for(base::MonoTime now) const;
   void schedule_restart(const PartitionKey& key, Followed& followed);
   // Returns false, and schedules a refetch, if the records must not be appended.
   bool check_gaps(Partition& partition, Followed& followed, const LeaderData& data, GapGuard::Time received);

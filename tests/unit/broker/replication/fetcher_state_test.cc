@@ -454,6 +454,29 @@ TEST_F(FetcherStateTest, AnEmptyTieredReplicaCopiesTheLocalLogIfItCannotSkipTheU
   ask();
   respond({records_for(2, 0, 2)});
   EXPECT_EQ(partition(2).log_end_offset(), Offset(2));
+
+  scheduler_.run_for(seconds(61));
+  now_ = reactor_.now();
+  host(3, tiered);
+  leave_isr(3);
+  ask();
+  respond({records_for(3, 0, 2)});
+  EXPECT_EQ(state_.take_restarts().size(), 1U) << "a later replica tries again";
+}
+
+TEST_F(FetcherStateTest, AnEmptyTieredReplicaThatHasCaughtUpAppendsItsFirstRecords) {
+  set_.set_skips_uploaded_records(true);
+  storage::LogConfig tiered;
+  tiered.is_tiered = true;
+  host(2, tiered);
+  leave_isr(2);
+  ask();
+  FetchResponse::PartitionData empty = answer_for(2);
+  empty.high_watermark = 0;
+  respond({empty});
+  ask();
+  respond({records_for(2, 0, 2)});
+  EXPECT_EQ(partition(2).log_end_offset(), Offset(2));
 }
 
 TEST_F(FetcherStateTest, AFetchWaitsIfTheLeaderGrantsNoSession) {

@@ -1,5 +1,6 @@
 #include "broker/replication/follower_session.h"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -9,6 +10,17 @@ namespace penstock::replication {
 
 using kafka::ErrorCode;
 using kafka::FetchRequest;
+
+namespace {
+
+// Visits every element of a map or a set, beginning after `last`.
+void for_each_after(const auto& sorted, const std::optional<PartitionKey>& last, const auto& visit) {
+  const auto first = last ? sorted.upper_bound(*last) : sorted.begin();
+  std::for_each(first, sorted.end(), visit);
+  std::for_each(sorted.begin(), first, visit);
+}
+
+}  // namespace
 
 void FollowerSession::add(FetchRequest& request, const PartitionKey& key, const Wanted& wanted) {
   if (request.topics.empty() || request.topics.back().topic_id != key.topic_id) {
@@ -50,15 +62,11 @@ void FollowerSession::fill(FetchRequest& request) {
   request.session_id = id_;
   request.session_epoch = epoch_;
   if (is_next_request_full()) {
-    const auto first = served_ ? known_.upper_bound(*served_) : known_.begin();
-    for (auto at = first; at != known_.end(); ++at) add(request, at->first, at->second);
-    for (auto at = known_.begin(); at != first; ++at) add(request, at->first, at->second);
+    for_each_after(known_, served_, [&](const auto& known) { add(request, known.first, known.second); });
     // Only a fetch in a session can be interrupted without sending all partitions again.
     if (!is_session_denied_) request.max_wait_ms = 1;
   } else {
-    const auto first = served_ ? changed_.upper_bound(*served_) : changed_.begin();
-    for (auto key = first; key != changed_.end(); ++key) add(request, *key, known_.at(*key));
-    for (auto key = changed_.begin(); key != first; ++key) add(request, *key, known_.at(*key));
+    for_each_after(changed_, served_, [&](const PartitionKey& key) { add(request, key, known_.at(key)); });
     for (const auto& [key, topic] : erased_) forget(request, key, topic);
   }
   changed_.clear();

@@ -155,10 +155,7 @@ base::Result<AppendInfo> Log::append_as_follower(base::ByteSpan batches, std::in
                       "the log is waiting for producers to be moved to disk (penstock.producer.ids.max)");
   }
   TRY_ASSIGN(const Replicated whole, check_replicated(batches, state_->log_end));
-  if (whole.has_gap && state_->files->is_gapless) {
-    TRY(state_->files->expect_gaps());
-    state_->flushed.note_names();
-  }
+  if (whole.has_gap) TRY(state_->expect_gaps());
   if (whole.bytes == 0) {
     AppendInfo nothing;
     nothing.log_start_offset = state_->log_start;

@@ -52,6 +52,13 @@ Offset LogState::last_stable() const {
   return unstable ? std::min(std::max(*unstable, log_start), high_watermark) : high_watermark;
 }
 
+base::Result<> LogState::expect_gaps() {
+  if (!files->is_gapless) return {};
+  TRY(files->expect_gaps());
+  flushed.note_names();
+  return {};
+}
+
 base::Result<> LogState::check_usable() const {
   if (!poison) return {};
   // Corrupt or unsupported content says nothing of the disk, and must not look as if it did.

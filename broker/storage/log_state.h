@@ -64,6 +64,8 @@ struct LogState {
     if (options.is_quorum_log) return false;
     return config.may_be_compacted() || options.cleaned_until.has_value() || !files->is_gapless;
   }
+  // Call this before a gap enters the log. The next flush makes it durable.
+  base::Result<> expect_gaps();
   Offset last_stable() const;
   LogView view() const;
   base::Result<> check_usable() const;

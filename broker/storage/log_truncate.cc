@@ -153,10 +153,7 @@ base::Result<> Log::begin_after_remote(TieredStart start) {
   TRY(ProducerState::of_open_transactions().load_snapshot(start.producer_snapshot, offset));
   if (s.local_start < s.log_end)
     TRY(s.admit(DeletionReason::kLeaderLogStart, DeletionKind::kAll, s.local_start, s.log_end));
-  if (!start.is_gapless && s.files->is_gapless) {
-    TRY(s.files->expect_gaps());
-    s.flushed.note_names();
-  }
+  if (!start.is_gapless) TRY(s.expect_gaps());
   Truncation::Plan plan = plan_for(s, offset, DeletionReason::kLeaderLogStart);
   plan.dropped = s.sealed.replace(0, s.sealed.size());
   plan.dropped.push_back(s.active.snapshot());

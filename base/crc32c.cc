@@ -66,6 +66,7 @@ bool has_crc_instructions() { return false; }
 // Three streams hide the three-cycle latency of the instruction; their checksums are joined by shifting
 // over kLane zero bytes, which is linear, so a table per byte of the checksum does it.
 constexpr std::size_t kLane = 1024;
+constexpr std::size_t kCacheLineBytes = 64;
 
 constexpr std::uint32_t shift_zeros(std::uint32_t crc, std::size_t zeros) {
   for (std::size_t i = 0; i < zeros; ++i) crc = (crc >> 8) ^ kTables[0][crc & 0xff];
@@ -107,10 +108,15 @@ PENSTOCK_CRC_TARGET std::uint32_t crc32c_hardware(ByteSpan bytes, std::uint32_t 
   while (left >= 3 * kLane) {
     std::uint64_t second = 0;
     std::uint64_t third = 0;
-    for (std::size_t i = 0; i < kLane; i += 8) {
-      crc = crc_word(crc, load_le64(at + i));
-      second = crc_word(second, load_le64(at + kLane + i));
-      third = crc_word(third, load_le64(at + 2 * kLane + i));
+    // The CPU does not prefetch three short streams well, which halves the speed of a large batch.
+    const std::uint8_t* const next = left >= 6 * kLane ? at + 3 * kLane : at;
+    for (std::size_t line = 0; line < kLane; line += kCacheLineBytes) {
+      for (std::size_t i = 0; i < 3; ++i) __builtin_prefetch(next + 3 * line + i * kCacheLineBytes);
+      for (std::size_t i = 0; i < kCacheLineBytes; i += 8) {
+        crc = crc_word(crc, load_le64(at + line + i));
+        second = crc_word(second, load_le64(at + kLane + line + i));
+        third = crc_word(third, load_le64(at + 2 * kLane + line + i));
+      }
     }
     crc = shift_lane(shift, static_cast<std::uint32_t>(crc)) ^ second;
     crc = shift_lane(shift, static_cast<std::uint32_t>(crc)) ^ third;

@@ -35,13 +35,11 @@ Result<RecordBatchView> RecordBatchView::parse_header(ByteSpan bytes) {
 }
 
 Result<RecordBatchView> RecordBatchView::parse(ByteSpan bytes) {
-  TRY_ASSIGN(RecordBatchView view, parse_header(bytes));
-  if (view.size_bytes() > bytes.size()) {
-    return fail(Errc::kOutOfRange,
-                fmt::format("truncated record batch: its size is {} bytes, but only {} are available",
-                            view.size_bytes(), bytes.size()));
-  }
-  return view;
+  if (const auto whole = if_whole(bytes)) return *whole;
+  TRY_ASSIGN(const RecordBatchView view, parse_header(bytes));
+  return fail(Errc::kOutOfRange,
+              fmt::format("truncated record batch: its size is {} bytes, but only {} are available",
+                          view.size_bytes(), bytes.size()));
 }
 
 std::uint32_t RecordBatchView::computed_crc() const {
@@ -65,17 +63,10 @@ Result<ByteSpan> RecordBatchView::records(Decompressor& decompressor, std::size_
   return decompressor.decompress(compression(), payload(), bytes_max);
 }
 
-Result<std::optional<RecordBatchView>> BatchCursor::next() {
-  const ByteSpan rest = bytes_.subspan(at_);
-  // Most walks end here, and parse() would format an error message that nobody reads.
-  if (rest.empty()) return std::optional<RecordBatchView>();
-  auto view = RecordBatchView::parse(rest);
-  if (view) {
-    at_ += view->size_bytes();
-    return *view;
-  }
-  if (view.error().code() == Errc::kOutOfRange) return std::optional<RecordBatchView>();
-  return fail(view.error().context(fmt::format("at byte {}", at_)));
+Result<std::optional<RecordBatchView>> BatchCursor::end_or_error() const {
+  const base::Error error = RecordBatchView::parse(bytes_.subspan(at_)).error();
+  if (error.code() == Errc::kOutOfRange) return std::nullopt;
+  return fail(error.context(fmt::format("at byte {}", at_)));
 }
 
 void set_base_offset(std::span<std::uint8_t> batch, Offset base_offset) {

@@ -60,6 +60,14 @@ class RecordBatchView {
   // ERRORS: kOutOfRange (needs more bytes than there are), kCorrupt (length below 49), kUnsupported (magic
   // not 2).
   static base::Result<RecordBatchView> parse(base::ByteSpan bytes);
+  // Returns what parse() does, but formats no error.
+  static std::optional<RecordBatchView> if_whole(base::ByteSpan bytes) {
+    if (bytes.size() < kBatchHeaderBytes || bytes[kBatchMagicAt] != kBatchMagic) return std::nullopt;
+    const RecordBatchView view(bytes.data());
+    // A negative length makes the size too small or too large.
+    if (view.size_bytes() < kBatchHeaderBytes || view.size_bytes() > bytes.size()) return std::nullopt;
+    return view;
+  }
   // Only the header is there, as when an index is rebuilt or a file is scanned.
   // ERRORS: as parse(), but bytes after the header may be missing.
   static base::Result<RecordBatchView> parse_header(base::ByteSpan bytes);
@@ -138,12 +146,20 @@ class BatchCursor {
   explicit BatchCursor(base::ByteSpan bytes) : bytes_(bytes) {}
 
   // nullopt at the end. ERRORS: kCorrupt, kUnsupported; the cursor stays there.
-  base::Result<std::optional<RecordBatchView>> next();
+  base::Result<std::optional<RecordBatchView>> next() {
+    if (remaining() == 0) return std::nullopt;
+    const std::optional<RecordBatchView> batch = RecordBatchView::if_whole(bytes_.subspan(at_));
+    if (!batch) return end_or_error();
+    at_ += batch->size_bytes();
+    return batch;
+  }
   // Bytes behind the last whole batch, once next() has returned nullopt.
   std::size_t remaining() const { return bytes_.size() - at_; }
   std::size_t position() const { return at_; }
 
  private:
+  base::Result<std::optional<RecordBatchView>> end_or_error() const;
+
   base::ByteSpan bytes_;
   std::size_t at_ = 0;
 };

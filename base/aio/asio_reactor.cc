@@ -8,6 +8,8 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <tuple>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -83,15 +85,19 @@ struct AsioReactor::Impl {
   asio::io_context context;
   asio::steady_timer timer;
   Mailbox& mailbox;
-  using TimerKey = std::pair<base::MonoTime, std::uint64_t>;
-  std::map<TimerKey, Work> timers;
-  std::map<std::uint64_t, base::MonoTime> due_of;
+  struct Timer {
+    TimerId id;
+    Work work;
+  };
+  using Timers = std::multimap<base::MonoTime, Timer>;  // Those with equal times stay in order.
+  Timers timers;
+  std::unordered_map<TimerId, Timers::iterator> timer_by_id;
   std::uint64_t next_id = 1;
   base::MonoTime armed_for = base::MonoTime::max();
 
   void arm() {
     if (timers.empty()) return;
-    const base::MonoTime first = timers.begin()->first.first;
+    const base::MonoTime first = timers.begin()->first;
     if (first >= armed_for) return;  // Already armed for an earlier or equal time.
     armed_for = first;
     timer.expires_at(std::chrono::steady_clock::time_point(
@@ -107,10 +113,10 @@ struct AsioReactor::Impl {
 
   void fire() {
     const base::MonoTime now = clock.now();
-    while (!timers.empty() && timers.begin()->first.first <= now) {
+    while (!timers.empty() && timers.begin()->first <= now) {
       auto node = timers.extract(timers.begin());
-      due_of.erase(node.key().second);
-      node.mapped()();
+      timer_by_id.erase(node.mapped().id);
+      node.mapped().work();
     }
     arm();
   }
@@ -139,19 +145,17 @@ void AsioReactor::stop() {
 void AsioReactor::post(Work work) { impl_->mailbox.post(std::move(work)); }
 
 TimerId AsioReactor::call_at(base::MonoTime when, Work work) {
-  const std::uint64_t id = impl_->next_id++;
-  impl_->timers.emplace(Impl::TimerKey{when, id}, std::move(work));
-  impl_->due_of.emplace(id, when);
+  const TimerId id{impl_->next_id++};
+  impl_->timer_by_id.emplace(id, impl_->timers.emplace(when, Impl::Timer{id, std::move(work)}));
   // The reply to a pending message often cancels the timer, which would then wake the thread for nothing.
   if (when < impl_->armed_for && !EventScope::post_last([this] { impl_->arm(); })) impl_->arm();
-  return TimerId{id};
+  return id;
 }
 
 void AsioReactor::cancel(TimerId timer) {
-  const auto found = impl_->due_of.find(static_cast<std::uint64_t>(timer));
-  if (found == impl_->due_of.end()) return;
-  impl_->timers.erase({found->second, found->first});
-  impl_->due_of.erase(found);
+  // The work's destructor may cancel other timers, so it runs after both maps have been updated.
+  if (const auto found = impl_->timer_by_id.extract(timer))
+    std::ignore = impl_->timers.extract(found.mapped());
 }
 
 void AsioReactor::run_blocking(Work work, Work done) {

@@ -1,10 +1,11 @@
 #include "kafka/client/connection.h"
 
 #include <algorithm>
+#include <memory>
+#include <utility>
 
 #include <fmt/format.h>
 
-#include "base/aio/bulk_share.h"
 #include "base/aio/counted_transport.h"
 #include "base/version.h"
 #include "kafka/client/session_stream.h"
@@ -154,7 +155,7 @@ Task<> Connection::write_loop(std::shared_ptr<Connection> self) {
   self->is_writing_ = false;
 }
 
-Task<Result<Bytes>> Connection::read_frame() {
+Task<Connection::Answer> Connection::read_frame() {
   std::uint8_t size_bytes[kSizeBytes];
   CO_TRY(co_await aio::read_exactly(*stream_, size_bytes));
   const auto size = base::load_be<std::int32_t>(size_bytes);
@@ -163,18 +164,19 @@ Task<Result<Bytes>> Connection::read_frame() {
   }
   // A size alone takes no memory: a large frame grows as its bytes come.
   const auto whole = static_cast<std::size_t>(size);
-  Bytes frame;
-  for (std::size_t have = 0; have < whole;) {
-    if (have == frame.capacity()) frame.reserve(std::min(whole, std::max(2 * have, kFirstPartBytes)));
-    // Zeroing megabytes of new pages at once would stall the reactor.
-    if (have == frame.size())
-      frame.resize(std::min({whole, frame.capacity(), have + aio::BulkShare::kSliceBytes}));
-    CO_TRY_ASSIGN(const std::size_t got, co_await stream_->read_some(std::span(frame).subspan(have)));
+  std::shared_ptr<std::uint8_t[]> block;
+  for (std::size_t have = 0, capacity = 0; have < whole;) {
+    if (have == capacity) {
+      capacity = std::min(whole, std::max(2 * have, kFirstPartBytes));
+      const auto old = std::exchange(block, std::make_shared_for_overwrite<std::uint8_t[]>(capacity));
+      std::copy_n(old.get(), have, block.get());
+    }
+    CO_TRY_ASSIGN(const std::size_t got, co_await stream_->read_some({block.get() + have, capacity - have}));
     if (got == 0) co_return fail(Errc::kUnavailable, "the peer closed the connection");
     if (options_.received) options_.received->at = reactor_.now();
     have += got;
   }
-  co_return frame;
+  co_return Frame{block, {block.get(), whole}};
 }
 
 Task<> Connection::read_loop(std::shared_ptr<Connection> self) {
@@ -188,7 +190,7 @@ Task<> Connection::read_loop(std::shared_ptr<Connection> self) {
       break;
     }
     // An answer that nobody waits for any more came too late.
-    auto node = self->waiting_.extract(base::load_be<std::int32_t>(frame->data()));
+    auto node = self->waiting_.extract(base::load_be<std::int32_t>(frame->bytes.data()));
     if (!node.empty()) node.mapped().set(std::move(*frame));
   }
 }
@@ -212,8 +214,9 @@ Task<Result<>> Connection::negotiate(base::MonoTime deadline) {
     if (!answer) co_return fail(answer.error());
     // A broker that lacks the version says in version 0 which ones of this API it has, and is asked again
     // (KIP-511).
-    const bool is_unknown = answer->size() >= 6 && base::load_be<std::int16_t>(answer->data() + 4) ==
-                                                       to_wire(ErrorCode::kUnsupportedVersion);
+    const bool is_unknown =
+        answer->bytes.size() >= 6 &&
+        base::load_be<std::int16_t>(answer->bytes.data() + 4) == to_wire(ErrorCode::kUnsupportedVersion);
     const auto response =
         decode_answer<ApiVersionsResponse>(kKey, is_unknown ? std::int16_t{0} : *version, *answer);
     if (!response) co_return fail(response.error());

@@ -76,13 +76,16 @@ class Connection : public std::enable_shared_from_this<Connection> {
     CO_TRY(encode(request, *version, frame));
     auto answer = co_await exchange(Request::kApiKey, frame.take(), deadline);
     if (!answer) co_return base::fail(std::move(answer).error());
-    // Records of the response refer to these bytes and keep them.
-    const auto bytes = std::make_shared<const base::Bytes>(std::move(*answer));
-    co_return decode_answer<typename Request::Response>(Request::kApiKey, *version, *bytes, bytes);
+    co_return decode_answer<typename Request::Response>(Request::kApiKey, *version, *answer);
   }
 
  private:
-  using Answer = base::Result<base::Bytes>;
+  // It is not a vector, because zeroing a large response costs as much as receiving it.
+  struct Frame {
+    std::shared_ptr<std::uint8_t[]> owner;  // The records of the response keep it.
+    base::ByteSpan bytes;
+  };
+  using Answer = base::Result<Frame>;
 
   Connection(aio::Reactor& reactor, std::unique_ptr<aio::Stream> stream, Endpoint endpoint,
              ConnectionOptions options);
@@ -96,16 +99,15 @@ class Connection : public std::enable_shared_from_this<Connection> {
   base::Result<> skip_header(ApiKey key, std::int16_t version, base::ByteReader& reader) const;
 
   template <typename Response>
-  base::Result<Response> decode_answer(ApiKey key, std::int16_t version, const base::Bytes& answer,
-                                       const std::shared_ptr<const void>& owner = nullptr) const {
-    base::ByteReader reader(answer);
+  base::Result<Response> decode_answer(ApiKey key, std::int16_t version, const Frame& frame) const {
+    base::ByteReader reader(frame.bytes);
     TRY(skip_header(key, version, reader));
-    return decode<Response>(reader, version, owner);
+    return decode<Response>(reader, version, frame.owner);
   }
 
   static aio::Task<> read_loop(std::shared_ptr<Connection> self);
   static aio::Task<> write_loop(std::shared_ptr<Connection> self);
-  aio::Task<base::Result<base::Bytes>> read_frame();
+  aio::Task<Answer> read_frame();
 
   aio::Reactor& reactor_;
   aio::Gate* gate_ = nullptr;

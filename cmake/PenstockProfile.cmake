@@ -37,8 +37,14 @@ block()
     # Clang warns of each function that has changed since, and compiles it without the profile.
     # Code that the recording rarely ran, such as log recovery, must not be optimized for size.
     list(APPEND flags "-fprofile-use=${folder}/broker.profdata" -Wno-backend-plugin "SHELL:-mllvm -pgso=false")
+    # A request finds the CPU's caches cold, so the code that requests run is kept together, without its error paths.
+    # The usual cutoff of 99% would leave out the requests of the workloads with a low rate.
+    list(APPEND flags -fsplit-machine-functions "SHELL:-mllvm -profile-summary-cutoff-hot=999900")
+    target_link_options(penstock-broker PRIVATE LINKER:-z,keep-text-section-prefix)
   endif()
-  foreach(path broker/replication broker/handlers broker/storage broker/server base base/aio base/net broker/net kafka kafka/client)
+  foreach(path broker/replication broker/handlers broker/storage broker/server base base/aio base/net broker/net kafka kafka/client
+               kafka/tls kafka/tls/serving broker/metadata broker/security broker/traffic broker/coordinator/runtime
+               broker/coordinator/group broker/coordinator/group/offsets broker/coordinator/transaction)
     penstock_target_name(target ${path})
     target_compile_options(${target} PRIVATE ${flags})
     # The linker keeps the first copy of a template, and options precede all other inputs.

@@ -4,6 +4,7 @@
 It needs x86-64, clang 19 and the packages of `scripts/install-deps --sanitizers`, but no idle machine. It builds in build/package.
 """
 import argparse
+import contextlib
 import io
 import itertools
 import os
@@ -18,10 +19,17 @@ import tempfile
 from suite import ROOT
 from suite.rows import ROWS, Kind
 from suite.session import Session, progress
-from suite.systems import PENSTOCK
+from suite.shape_cluster import NODES, ShapeCluster
+from suite.shape_traffic import Traffic
+from suite.shapes import SHAPES, Consumer
+from suite.systems import PENSTOCK, System
 from suite.workload import Workload
 
+import penstock  # isort: skip  The suite package puts it on the path.
+
 SECONDS_PER_ROW = 1
+GROUP_RECORDS, GROUP_RECORDS_PER_SECOND = 5000, 1000
+COMMITTING_CONSUMER = Consumer("librdkafka consumers that commit often", is_java=False, commit_interval_ms=10)
 
 
 def configure(*options: str) -> None:
@@ -46,8 +54,17 @@ def build_instrumented_broker(directory: pathlib.Path) -> None:
         configure()
 
 
-def run_workloads(directory: pathlib.Path) -> None:
-    os.environ["LLVM_PROFILE_FILE"] = str(directory / "%p.profraw")
+def collect_counters(directory: pathlib.Path, system: System) -> None:
+    """Stops the brokers, which write their counters when they exit normally."""
+    for process in system.processes:
+        process.terminate()
+    for process in system.processes:
+        counters = directory / f"{process.pid}.profraw"
+        if process.wait(120) != 0 or not counters.exists() or counters.stat().st_size == 0:
+            sys.exit(f"A broker exited with status {process.returncode} and wrote no profile. See --help for the requirements.")
+
+
+def run_rows(directory: pathlib.Path) -> None:
     session = Session(directory, {PENSTOCK: directory}, pairs=1, warmup_window_seconds=0, warmup_seconds_max=0, needs_quiet=False)
     rows = [row for row in ROWS if row.kind in (Kind.LOAD, Kind.BACKLOG)]
     for (replicas, is_secured), of_cluster in itertools.groupby(rows, lambda row: (row.replicas, row.is_secured)):
@@ -57,13 +74,22 @@ def run_workloads(directory: pathlib.Path) -> None:
                 session.run_unmeasured(Workload(row, SECONDS_PER_ROW, "", ""), system)
                 for topic in sorted(system.topics):
                     system.delete_topic(topic)
-            # A broker writes its counters when it exits normally.
-            for process in system.processes:
-                process.terminate()
-            for process in system.processes:
-                counters = directory / f"{process.pid}.profraw"
-                if process.wait(120) != 0 or not counters.exists() or counters.stat().st_size == 0:
-                    sys.exit(f"A broker exited with status {process.returncode} and wrote no profile. See --help for the requirements.")
+            collect_counters(directory, system)
+
+
+def run_consumer_group(directory: pathlib.Path) -> None:
+    """Covers what the rows do not: a real client, offset commits, and reactors that share their connections to a leader."""
+    progress("running a consumer group")
+    cluster = ShapeCluster(PENSTOCK, directory / "group", NODES, False, directory)
+    cluster.reactors = 16
+    with contextlib.ExitStack() as stack:
+        stack.callback(cluster.stop)
+        cluster.start()
+        cluster.add_topics(SHAPES["wide"].topics)
+        traffic = Traffic(stack, cluster, SHAPES["wide"], COMMITTING_CONSUMER, GROUP_RECORDS_PER_SECOND)
+        penstock.wait_until(lambda: traffic.status().records >= GROUP_RECORDS, 120, "the group receives its records")
+        traffic.finish()
+        collect_counters(directory, cluster)
 
 
 def write_archive(directory: pathlib.Path) -> None:
@@ -83,9 +109,10 @@ def main() -> None:
     configure()
     archive = archive_path()
     if "PENSTOCK_BIN" not in os.environ:
-        build("penstock", "bench-load")
+        build("penstock", "bench-load", "bench-traffic")
     with tempfile.TemporaryDirectory(prefix="profile-", dir=ROOT / "build") as name:
-        for step in build_instrumented_broker, run_workloads, write_archive:
+        os.environ["LLVM_PROFILE_FILE"] = f"{name}/%p.profraw"
+        for step in build_instrumented_broker, run_rows, run_consumer_group, write_archive:
             step(pathlib.Path(name))
     progress(f"wrote {archive}")
 

@@ -40,7 +40,8 @@ class Traffic:
     def __init__(self, stack: contextlib.ExitStack, cluster: ShapeCluster, shape: Shape, consumer: Consumer, rate: int) -> None:
         self.stack, self.cluster = stack, cluster
         config = self.write_config("consumer", consumer.is_java,
-                                   {"group.id": GROUP, "auto.offset.reset": "earliest", "fetch.min.bytes": consumer.fetch_min_bytes})
+                                   {"group.id": GROUP, "auto.offset.reset": "earliest", "fetch.min.bytes": consumer.fetch_min_bytes,
+                                    "auto.commit.interval.ms": consumer.commit_interval_ms})
         topics = ",".join(shape.subscribed)
         if consumer.is_java:
             self.group = self.spawn("java", *penstock.quick_jvm(), "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",

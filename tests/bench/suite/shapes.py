@@ -20,6 +20,7 @@ class Consumer:
     title: str
     is_java: bool
     fetch_min_bytes: int = 1
+    commit_interval_ms: int = 5000
 
 
 def quiet_topics(partitions: int) -> Topics:

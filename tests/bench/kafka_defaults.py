@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Measures each headline figure on Kafka with its default JVM options and thread counts, and prints a Markdown table.
+"""Measures the headline figures of other scripts on Kafka with its default JVM options and thread counts, and prints a Markdown table.
 
     tests/bench/kafka_defaults.py
-    tests/bench/kafka_defaults.py --rows small,memory
+    tests/bench/kafka_defaults.py --rows idle,failover
 
 Each row has the method of its headline. run.py runs this script, and publishes the better of Kafka's two results.
 It needs the CMake target `benchmarks`. The clients come from PENSTOCK_BIN, and Kafka's jars from PENSTOCK_KAFKA_LIBS.
@@ -22,11 +22,8 @@ from suite import ROOT, BenchError, script, stats
 from suite.bulk_cluster import BulkCluster, Setup
 from suite.bulk_rows import BULK_ROWS
 from suite.report import table, table_row
-from suite.rows import MEMORY, ROW_BY_NAME
-from suite.session import Session
-from suite.summary import HEADLINES
+from suite.summary import HEADLINES, SCRIPT_HEADLINES
 from suite.systems import DEFAULT_JVM, KAFKA_DEFAULTS
-from suite.workload import Workload
 
 sys.path.append(str(ROOT / "tests/faults"))
 import failover
@@ -59,20 +56,6 @@ def measure_failover(options: argparse.Namespace) -> Runs:
         yield "failover", waits
 
 
-def measure_load(options: argparse.Namespace) -> Runs:
-    session = Session(options.directory, {}, options.pairs, DEFAULTS["warmup_window"], DEFAULTS["warmup_max"], not options.quick)
-    rows = [ROW_BY_NAME[name] for name in options.rows if name in ROW_BY_NAME]
-    for replicas in sorted({row.replicas for row in rows}):
-        with session.start([KAFKA_DEFAULTS], replicas, has_tls=False) as systems:
-            for row in (row for row in rows if row.replicas == replicas):
-                result = session.measure(Workload(row, DEFAULTS["seconds"]), systems)
-                if not result.is_kafka_settled:
-                    raise BenchError(f"Kafka was not warm after {result.warmup_seconds:.0f} s of the row {row.name}.")
-                yield row.name, result.values(KAFKA_DEFAULTS, row.figures[0].key)
-    if MEMORY in options.rows:
-        yield MEMORY, session.measure_memory([KAFKA_DEFAULTS]).values(KAFKA_DEFAULTS, "idle_mb")
-
-
 def measure_startup(options: argparse.Namespace) -> Runs:
     if "first-record" in options.rows:
         # The first run warms the page cache.
@@ -81,10 +64,10 @@ def measure_startup(options: argparse.Namespace) -> Runs:
 
 def run(options: argparse.Namespace) -> None:
     print(table(["Measure", "Kafka with its defaults"], []))
-    for measure in measure_bulk_work, measure_failover, measure_load, measure_startup:
+    for measure in measure_bulk_work, measure_failover, measure_startup:
         for name, values in measure(options):
             print(table_row([f"{HEADLINES[name]} (`{name}`)", stats.median_and_range(values)]), flush=True)
 
 
 if __name__ == "__main__":
-    script.main(__doc__, list(HEADLINES), {"pairs": DEFAULTS["pairs"]}, megabytes_min=0, run=run)
+    script.main(__doc__, SCRIPT_HEADLINES, {"pairs": DEFAULTS["pairs"]}, megabytes_min=0, run=run)

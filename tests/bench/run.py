@@ -8,7 +8,7 @@
     tests/bench/run.py --quick --rows small --previous DIR    Compare two builds on one row.
 
 Results are saved after each row, and the same command resumes an interrupted run. The page is written only when every row
-has been measured on Penstock, Kafka and the floor with at least the default settings, and it never shows an earlier build.
+has been measured on Penstock, both configurations of Kafka and the floor with at least the default settings. It never shows an earlier build.
 The clients come from PENSTOCK_BIN, and Kafka's jars from PENSTOCK_KAFKA_LIBS.
 """
 import argparse
@@ -27,7 +27,7 @@ from suite.results import Results
 from suite.rows import MEMORY, ROW_BY_NAME, ROWS, Kind
 from suite.scripts import PAGE_SCRIPTS, ROOT_SCRIPTS, SCRIPTS, run_script
 from suite.session import QUIET_TIMEOUT_SECONDS, Session, progress
-from suite.systems import BENCH_PROGRAMS, FLOOR, KAFKA, PAGE_SYSTEMS, PENSTOCK, PREVIOUS, SYSTEMS, release_programs
+from suite.systems import BENCH_PROGRAMS, FLOOR, KAFKA, KAFKA_JVMS, PAGE_SYSTEMS, PENSTOCK, PREVIOUS, SYSTEMS, release_programs
 from suite.workload import Workload
 
 import penstock  # isort: skip  The suite package puts it on the path.
@@ -101,7 +101,8 @@ def describe_setup(options: argparse.Namespace, programs: dict[str, pathlib.Path
     if set(options.rows) & set(SCRIPTS):
         files |= {name: penstock.BIN / name for name in ("penstock-operator", "penstock-local")}
         files |= {name: BENCH_PROGRAMS / name for name in ("bench-probe", "bench-planner")}
-    needs_java = KAFKA in options.systems or any(row.kind is Kind.JAVA_TOOL for row in ROWS if row.name in options.rows)
+    needs_java = any(system in KAFKA_JVMS for system in options.systems) or any(
+        row.kind is Kind.JAVA_TOOL for row in ROWS if row.name in options.rows)
     if needs_java:
         files[KAFKA] = next(penstock.KAFKA_LIBS.glob("kafka_2.*.jar"), penstock.KAFKA_LIBS / "kafka_2.13-*.jar")
     if missing := [str(path) for path in files.values() if not path.is_file()]:

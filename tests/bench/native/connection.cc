@@ -112,9 +112,14 @@ Connection::Connection(const EventLoop& loop, int socket, Side side, SSL_CTX* tl
   if (tls != nullptr) {
     tls_ = SSL_new(tls);
     SSL_set_fd(tls_, socket_);
-    // A server's handshake happens in its first reads.
-    if (side == Side::kServer) SSL_set_accept_state(tls_);
-    if (side == Side::kClient && SSL_connect(tls_) != 1) fail("The TLS handshake with the broker failed");
+    // The floor sends several records in one system call, as a broker can.
+    if (side == Side::kServer) {
+      BIO* buffer = BIO_new(BIO_f_buffer());
+      BIO_set_write_buffer_size(buffer, kInputBytesMin);
+      SSL_set0_wbio(tls_, BIO_push(buffer, BIO_new_socket(socket_, BIO_NOCLOSE)));
+    }
+    // The handshake happens in the first reads and writes, so two nodes can connect to each other at once.
+    side == Side::kServer ? SSL_set_accept_state(tls_) : SSL_set_connect_state(tls_);
   }
   fcntl(socket_, F_SETFL, O_NONBLOCK);
   on_events_ = [this](std::uint32_t events) {
@@ -141,7 +146,10 @@ std::size_t Connection::transferred(std::int64_t result) {
   } else if (result < 0 && errno == EAGAIN) {
     return 0;
   }
-  if (side_ == Side::kClient) fail("The broker closed a connection; see its log");
+  if (side_ == Side::kClient) {
+    fail(tls_ != nullptr && SSL_is_init_finished(tls_) == 0 ? "The TLS handshake with the broker failed"
+                                                            : "The broker closed a connection; see its log");
+  }
   close();
   return 0;
 }
@@ -221,6 +229,7 @@ void Connection::flush() {
   while (!is_closed() && !is_blocked && (sent_ < output_.size() || !file_ranges_.empty())) {
     is_blocked = !send_some();
   }
+  if (tls_ != nullptr && !is_closed() && !is_blocked) is_blocked = BIO_flush(SSL_get_wbio(tls_)) != 1;
   // Dropping the sent bytes only when they are the larger part keeps the copying linear.
   if (sent_ > output_.size() / 2) {
     output_.bytes().erase(output_.bytes().begin(),

@@ -31,7 +31,9 @@ constexpr Option kFloorOptions[] = {
     {"--directory", ".", "An empty directory for the logs."},
     {"--fetch-wait-ms", "0", "Answer all waiting fetches at this interval, or never if it is 0."},
     {"--fsync", "0", "1 syncs a batch before it is acknowledged. It needs a single node."},
-    {"--tls-pem", "", "Use TLS with the key and certificate in this file. It needs a single node."},
+    {"--tls-pem", "", "Use TLS with the key and certificate in this file."},
+    {"--tls-ca", "",
+     "With --tls-pem, trust the other nodes if the CA in this file has signed their certificates."},
 };
 constexpr std::size_t kTopicIdBytes = 16;
 
@@ -62,8 +64,10 @@ class Floor {
         node_(options.integer("--node", 0, nodes_ - 1)),
         syncs_(options.integer("--fsync", 0, 1) == 1),
         fetch_wait_ns_(options.integer("--fetch-wait-ms", 0) * kSecondNs / 1000),
-        tls_(tls_server_context(options.text("--tls-pem"))) {
-    if (nodes_ > 1 && (syncs_ || tls_ != nullptr)) fail("--fsync and --tls-pem need a single node");
+        tls_(tls_server_context(options.text("--tls-pem"))),
+        follower_tls_(tls_client_context(options.text("--tls-ca"), "")) {
+    if (nodes_ > 1 && syncs_) fail("--fsync needs a single node");
+    if ((tls_ == nullptr) != (follower_tls_ == nullptr)) fail("--tls-pem and --tls-ca need each other");
     for (int i = 0; i < options.integer("--partitions", nodes_, 100'000); ++i) {
       partitions_.push_back({FloorLog(fmt::format("{}/{}.log", options.text("--directory"), i)),
                              std::vector<std::int64_t>(ports_.size())});
@@ -76,7 +80,7 @@ class Floor {
     loop_.watch(EPOLL_CTL_ADD, listener, EPOLLIN, &on_connection);
     for (int leader = 0; leader < nodes_; ++leader) {
       if (leader == node_) continue;
-      follow(leaders_.emplace_back(loop_, Address{"127.0.0.1", ports_[leader]}, nullptr), leader);
+      follow(leaders_.emplace_back(loop_, Address{"127.0.0.1", ports_[leader]}, follower_tls_.get()), leader);
     }
     for (std::int64_t expiry_ns = fetch_wait_ns_ > 0 ? 0 : kNever;;) {
       loop_.run_once(expiry_ns);
@@ -272,6 +276,7 @@ class Floor {
   const bool syncs_;
   const std::int64_t fetch_wait_ns_;
   const TlsContext tls_;
+  const TlsContext follower_tls_;
   EventLoop loop_;
   std::vector<FloorPartition> partitions_;
   std::deque<std::int32_t> unsynced_;

@@ -81,6 +81,23 @@ def evict_from_page_cache(files: Iterable[pathlib.Path]) -> None:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
+def touch_free_memory(size_bytes: float) -> None:
+    """Has the same purpose as backed_free_memory(), for a few seconds. It leaves whole blocks, which large writes need."""
+    with map_free_memory(size_bytes, mmap.MADV_HUGEPAGE):
+        pass
+
+
+@contextlib.contextmanager
+def map_free_memory(size_bytes: float, advice: int) -> Iterator[mmap.mmap]:
+    available = int(re.findall(r"MemAvailable:\s+(\d+)", pathlib.Path("/proc/meminfo").read_text())[0]) * 1024
+    blocks = max(int(min(size_bytes, available / 2)) // HUGE_PAGE_BYTES, 1)
+    with mmap.mmap(-1, blocks * HUGE_PAGE_BYTES, flags=mmap.MAP_PRIVATE) as memory:
+        with contextlib.suppress(OSError):  # The kernel may have no transparent huge pages.
+            memory.madvise(advice)
+        memory[::mmap.PAGESIZE] = bytes(len(memory) // mmap.PAGESIZE)
+        yield memory
+
+
 @contextlib.contextmanager
 def backed_free_memory(size_bytes: float) -> Iterator[None]:
     """Keeps this much free memory backed by the host, if the machine is a VM with free page reporting.
@@ -89,14 +106,9 @@ def backed_free_memory(size_bytes: float) -> Iterator[None]:
     as much CPU time, depending on what ran just before. So this touches the memory, and frees all but one page of each block.
     The kernel cannot return the fragments, and allocates them first.
     """
-    available = int(re.findall(r"MemAvailable:\s+(\d+)", pathlib.Path("/proc/meminfo").read_text())[0]) * 1024
-    blocks = max(int(min(size_bytes, available / 2)) // HUGE_PAGE_BYTES, 1)
-    with mmap.mmap(-1, blocks * HUGE_PAGE_BYTES, flags=mmap.MAP_PRIVATE) as memory:
-        with contextlib.suppress(OSError):  # The kernel may have no transparent huge pages.
-            memory.madvise(mmap.MADV_NOHUGEPAGE)
-        memory[::mmap.PAGESIZE] = bytes(len(memory) // mmap.PAGESIZE)
-        for block in range(blocks):
-            memory.madvise(mmap.MADV_DONTNEED, block * HUGE_PAGE_BYTES + mmap.PAGESIZE, HUGE_PAGE_BYTES - mmap.PAGESIZE)
+    with map_free_memory(size_bytes, mmap.MADV_NOHUGEPAGE) as memory:
+        for start in range(0, len(memory), HUGE_PAGE_BYTES):
+            memory.madvise(mmap.MADV_DONTNEED, start + mmap.PAGESIZE, HUGE_PAGE_BYTES - mmap.PAGESIZE)
         yield
 
 

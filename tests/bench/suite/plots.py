@@ -59,10 +59,11 @@ def plots(results: Results) -> dict[str, tuple[str, str]]:
         lines: list[Line] = []
         for row, result in measured_rows(results):
             for figure in filter(includes, row.figures):
-                ratios = {system: ratio for system in COLORS if (ratio := result.ratio(figure.key, system, KAFKA))}
+                kafka = result.better_kafka(figure) or KAFKA
+                ratios = {system: ratio for system in COLORS if (ratio := result.ratio(figure.key, system, kafka))}
                 percentile = f" {figure.label.split()[-2]}" if name == "latency" else ""
                 if ratios:
-                    lines.append((row.name + percentile + ("" if result.is_kafka_settled else " (not settled)"), ratios))
+                    lines.append((row.name + percentile + ("" if result.is_settled(kafka) else " (not settled)"), ratios))
         if lines:
             drawn[f"benchmark-{name}.svg"] = title, draw(title, lines, systems)
     return drawn

@@ -9,7 +9,7 @@ from .results import Results, RowResult
 from .rows import MEMORY, ROWS, Figure, Row
 from .scripts import PAGE_SCRIPTS, SCRIPTS
 from .stats import median_and_range, number
-from .systems import FLOOR, KAFKA, PENSTOCK, SYSTEMS
+from .systems import FLOOR, KAFKA, KAFKA_DEFAULTS, KAFKA_LABELS, PENSTOCK, SYSTEMS
 
 # Each of these scripts also runs as NAME-kafka, and one section shows both runs.
 COMPARED = {"failover": script_tables.failover_cases, "gray-failures": script_tables.gray_cases, "outages": outage_rows.cases}
@@ -34,7 +34,9 @@ def measured_rows(results: Results) -> list[tuple[Row, RowResult]]:
 
 
 def measured_systems(results: Results) -> list[str]:
-    return [system for system in SYSTEMS if any(system in result.samples for result in results.rows.values())]
+    """Returns the systems that have a column. KAFKA stands for the better of Kafka's configurations."""
+    measured = {KAFKA if system == KAFKA_DEFAULTS else system for result in results.rows.values() for system in result.samples}
+    return [system for system in SYSTEMS if system in measured]
 
 
 def median_cell(result: RowResult, system: str, key: str) -> str:
@@ -54,18 +56,22 @@ def ratio_cell(result: RowResult, figure: Figure, other: str) -> str:
 
 
 def figure_cells(row: Row, result: RowResult, figure: Figure, systems: Sequence[str]) -> list[str]:
-    cells = {system: median_cell(result, system, figure.key) for system in systems}
-    if cells.get(KAFKA) and not result.is_kafka_settled:
-        cells[KAFKA] += f" (not settled after {result.warmup_seconds / 60:.0f} min)"
+    kafka = result.better_kafka(figure) or KAFKA
+    measured = [kafka if system == KAFKA else system for system in systems]
+    cells = {system: median_cell(result, system, figure.key) for system in measured}
+    if not result.is_settled(kafka):
+        cells[kafka] += f" (not settled after {result.warmups[kafka].seconds / 60:.0f} min)"
     if FLOOR in cells and row.why_no_floor:
         cells[FLOOR] = "No floor"
-    return [*cells.values(), *(ratio_cell(result, figure, other) for other in systems if other != PENSTOCK)]
+    settings = [KAFKA_LABELS[kafka] if cells[kafka] else ""] if kafka in cells else []
+    return [*cells.values(), *(ratio_cell(result, figure, other) for other in measured if other != PENSTOCK), *settings]
 
 
 def load_section(results: Results) -> str:
     systems = measured_systems(results)
     header = ["Workload", "Figure", *(system.capitalize() for system in systems),
-              *(f"Penstock ÷ {system.capitalize()}" for system in systems if system != PENSTOCK)]
+              *(f"Penstock ÷ {system.capitalize()}" for system in systems if system != PENSTOCK),
+              *(["Kafka's settings"] if KAFKA in systems else [])]
     lines = [["" if index else f"{row.title} (`{row.name}`)", figure.label, *figure_cells(row, result, figure, systems)]
              for row, result in measured_rows(results) for index, figure in enumerate(row.figures)]
     return table(header, lines)
@@ -85,20 +91,22 @@ def conditions_section(results: Results) -> str:
     def largest(result: RowResult, key: str) -> str:
         return f"{max(statistics.median(result.values(system, key)) for system in result.samples):.2f}"
 
-    def kafka_cells(result: RowResult) -> list[str]:
-        if KAFKA not in result.samples:
+    def kafka_cells(row: Row, result: RowResult) -> list[str]:
+        if not (kafka := result.better_kafka(row.figures[0])):
             return [""] * 3
-        costs = result.warmup_costs
-        return [f"{result.warmup_seconds:.0f} s", f"{number(costs[0])} to {number(costs[-1])}",
-                f"{statistics.median(result.values(KAFKA, 'compiler_share')):.0%}"]
+        warmup = result.warmups[kafka]
+        return [f"{warmup.seconds:.0f} s", f"{number(warmup.costs[0])} to {number(warmup.costs[-1])}",
+                f"{statistics.median(result.values(kafka, 'compiler_share')):.0%}"]
 
     header = ["Row", "Kafka's warm-up", "Its CPU figure during the warm-up", "JIT share of its CPU afterwards", "Client, cores",
               "Idle systems, cores", "All other work, cores"]
     keys = ("client_cores", "idle_systems_cores", "other_cores")
-    lines = [[f"`{row.name}`", *kafka_cells(result), *(largest(result, key) for key in keys)] for row, result in measured_rows(results)]
+    lines = [[f"`{row.name}`", *kafka_cells(row, result), *(largest(result, key) for key in keys)]
+             for row, result in measured_rows(results)]
     notes = no_floor_notes(row for row, _ in measured_rows(results))
     return (f"Each row has {results.setup['pairs']} runs on each system, with windows of {results.setup['seconds']} s.\n\n"
-            f"{table(header, lines)}\n\nThe last three columns give the median for the system where it was highest. "
+            f"{table(header, lines)}\n\nThe columns about Kafka describe the configuration that took less CPU time.\n"
+            "The last three columns give the median for the system where it was highest. "
             f"All other work includes the idle systems,\nkernel threads, and time that the hypervisor took.\n\n{notes}").strip()
 
 
@@ -110,7 +118,8 @@ def memory_section(results: Results) -> str:
     def cell(values: Sequence[float]) -> str:
         return median_and_range(values) if values else ""
 
-    return table(["Anonymous memory in MB", *(system.capitalize() for system in result.samples)],
+    return table(["Anonymous memory in MB", *(f"Kafka, {KAFKA_LABELS[system].lower()}" if system in KAFKA_LABELS else system.capitalize()
+                                              for system in result.samples)],
                  [[label, *(cell(result.values(system, key)) for system in result.samples)] for key, label in labels.items()])
 
 

@@ -2,18 +2,34 @@
 import dataclasses
 import json
 import pathlib
+import statistics
 from collections.abc import Collection
 
 from . import BenchError, Sample
+from .rows import Figure
 from .stats import Ratio
+from .systems import KAFKA_JVMS
+
+
+@dataclasses.dataclass
+class Warmup:
+    seconds: float = 0
+    costs: list[float] = dataclasses.field(default_factory=list)
+    is_settled: bool = False
 
 
 @dataclasses.dataclass
 class RowResult:
     samples: dict[str, list[Sample]]  # Each system has one sample for each pair.
-    warmup_seconds: float = 0
-    warmup_costs: list[float] = dataclasses.field(default_factory=list)
-    is_kafka_settled: bool = True
+    warmups: dict[str, Warmup] = dataclasses.field(default_factory=dict)  # Only Kafka is warmed up.
+
+    def better_kafka(self, figure: Figure) -> str | None:
+        """Returns the configuration of Kafka that has the better median, if any was measured."""
+        medians = {system: statistics.median(values) for system in KAFKA_JVMS if (values := self.values(system, figure.key))}
+        return (max if figure.is_rate else min)(medians, key=medians.__getitem__, default=None)
+
+    def is_settled(self, system: str) -> bool:
+        return system not in self.warmups or self.warmups[system].is_settled
 
     def values(self, system: str, key: str) -> list[float]:
         return [sample[key] for sample in self.samples.get(system, []) if key in sample]
@@ -49,5 +65,6 @@ class Results:
                              "Delete that file, or choose another --directory.")
         self.setup = saved["setup"] | self.setup
         self.machine = saved["machine"]
-        self.rows = {name: RowResult(**row) for name, row in saved["rows"].items()}
+        self.rows = {name: RowResult(row["samples"], {system: Warmup(**warmup) for system, warmup in row["warmups"].items()})
+                     for name, row in saved["rows"].items()}
         self.scripts = saved["scripts"]

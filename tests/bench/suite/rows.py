@@ -49,7 +49,6 @@ BATCHES = "--producers 6 --record-bytes 1024 --batch-records 15 --in-flight 5"
 LARGE = "--producers 3 --record-bytes 1024 --batch-records 968 --in-flight 5"
 TAIL = "--producers 6 --record-bytes 1024 --in-flight 5 --rate 1000 --consumers 1"
 ONLY_BENCH_LOAD = "The floor serves only `bench-load`. The row with 16 KiB batches has similar traffic, and a floor."
-NO_NODE_TLS = "The floor has no TLS between nodes."
 
 # Consecutive rows share a cluster if they can. In each cluster, rows at full speed come first, because they warm a JVM sooner.
 # Transactions come last, because their internal topic adds 50 partitions to the fetch sessions of later rows.
@@ -80,9 +79,8 @@ ROWS = (
     Row("transactions-3", "Three replicas, transactions of ten requests", "--producers 12 --record-bytes 1024 --transaction-requests 10",
         (*PER_REQUEST, *COMMIT), replicas=3, why_no_floor="The floor has no transaction coordinator."),
     Row("small-tls-3", "Three replicas with TLS and ACLs, 64 producers, one 100 B record per request", SMALL, PER_REQUEST, replicas=3,
-        tls=True, is_secured=True, why_no_floor=NO_NODE_TLS),
-    Row("large-tls-3", "Three replicas with TLS and ACLs, 1 MB batches", LARGE, PER_BYTE, replicas=3, tls=True, is_secured=True,
-        why_no_floor=NO_NODE_TLS),
+        tls=True, is_secured=True),
+    Row("large-tls-3", "Three replicas with TLS and ACLs, 1 MB batches", LARGE, PER_BYTE, replicas=3, tls=True, is_secured=True),
 )
 ROW_BY_NAME = {row.name: row for row in ROWS}
 MEMORY = "memory"  # This row has its own procedure and table.

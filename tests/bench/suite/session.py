@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterator, Sequence
 
 from . import BenchError, Sample, machine, memory, stats
-from .results import RowResult
+from .results import RowResult, Warmup
 from .secured import SecuredBrokers
 from .systems import FLOOR, KAFKA_JVMS, Brokers, Floor, System
 from .workload import Workload
@@ -51,7 +51,7 @@ class Session:
         result = RowResult({name: [] for name in by_name})
         for system in systems:
             if system.name in KAFKA_JVMS:
-                self.warm_up(workload, system, result)
+                result.warmups[system.name] = self.warm_up(workload, system)
             else:
                 self.run_unmeasured(workload, system)
         for name in stats.interleaved(list(by_name), self.pairs):
@@ -79,6 +79,7 @@ class Session:
         if self.needs_quiet:
             os.sync()
             machine.wait_until_quiet(QUIET_TIMEOUT_SECONDS)
+        machine.touch_free_memory(workload.new_page_cache_bytes)
         before = counters()
         sample = workload.run(system)
         seconds, busy, own, of_idle, compiler = (end - begin for begin, end in zip(before, counters()))
@@ -88,10 +89,10 @@ class Session:
         return sample | {"other_cores": max(busy - own, 0) / seconds, "idle_systems_cores": of_idle / seconds,
                          "compiler_share": compiler / own, "client_cores": sample["client_cpu_seconds"] / sample["seconds"]}
 
-    def warm_up(self, workload: Workload, kafka: System, result: RowResult) -> None:
+    def warm_up(self, workload: Workload, kafka: System) -> Warmup:
         """Repeats the row's own run, because a new kind of traffic makes the JVM compile again."""
         cost = workload.row.figures[0]
-        began = time.monotonic()
+        began, warmup = time.monotonic(), Warmup()
         while True:
             window_end = time.monotonic() + self.warmup_window_seconds
             cpu, compiler = sum(map(machine.cpu_seconds, kafka.pids)), machine.compiler_cpu_seconds(kafka.pids)
@@ -100,12 +101,12 @@ class Session:
                 samples.append(self.run_unmeasured(workload, kafka))
             share = (machine.compiler_cpu_seconds(kafka.pids) - compiler) / (sum(map(machine.cpu_seconds, kafka.pids)) - cpu)
             work = sum(sample["broker_cpu_seconds"] / sample[cost.key] for sample in samples)
-            result.warmup_costs.append(sum(sample["broker_cpu_seconds"] for sample in samples) / work)
-            result.warmup_seconds = time.monotonic() - began
-            result.is_kafka_settled = stats.has_settled(result.warmup_costs, share)
-            progress(f"{workload.row.name}: warming up Kafka: {cost.label} {stats.number(result.warmup_costs[-1])}, JIT {share:.0%}")
-            if result.is_kafka_settled or result.warmup_seconds >= self.warmup_seconds_max:
-                return
+            warmup.costs.append(sum(sample["broker_cpu_seconds"] for sample in samples) / work)
+            warmup.seconds = time.monotonic() - began
+            warmup.is_settled = stats.has_settled(warmup.costs, share)
+            progress(f"{workload.row.name}: warming up {kafka.name}: {cost.label} {stats.number(warmup.costs[-1])}, JIT {share:.0%}")
+            if warmup.is_settled or warmup.seconds >= self.warmup_seconds_max:
+                return warmup
 
     def measure_memory(self, names: Sequence[str]) -> RowResult:
         result = RowResult({name: [] for name in names})

@@ -8,7 +8,7 @@ from .results import Results
 from .rows import MEMORY, ROW_BY_NAME
 from .script_tables import cells_of
 from .stats import median_and_range
-from .systems import KAFKA, PENSTOCK
+from .systems import KAFKA, KAFKA_DEFAULTS, KAFKA_LABELS, PENSTOCK
 
 # Less is better for each of them.
 HEADLINES = {
@@ -21,6 +21,8 @@ HEADLINES = {
     MEMORY: "Memory of an idle broker in MB, where Kafka has a 1 GB heap",
     "first-record": "Seconds from the start to the first consumed record",
 }
+# run.py measures the others on both configurations of Kafka, and kafka_defaults.py repeats these.
+SCRIPT_HEADLINES = [name for name in HEADLINES if name != MEMORY and name not in ROW_BY_NAME]
 HEADER = ["Measure", "Penstock's median", "Its range", "Kafka's median", "Its range", "Kafka's settings"]
 CELL = re.compile(r"([\d.,]+) \((.+?)\)(.*)")
 
@@ -52,25 +54,29 @@ def script_line(results: Results, script: str, text: str) -> list[str]:
     return cells_of(lines[0])
 
 
-def measured(results: Results, name: str) -> list[Headline]:
+def from_script(results: Results, name: str) -> list[Headline]:
     """Returns the figures of Penstock and of the tuned Kafka."""
     if name == "failover":
         lines = [script_line(results, script, "| leader |") for script in ("failover", "failover-kafka")]
         return [Headline(line[2], f"up to {line[4]}") for line in lines]
     if name == "first-record":
         return [Headline.parse(cell) for cell in script_line(results, name, "consumed")[1:3]]
-    if name in ("idle", "replicas"):
-        return [Headline.parse(script_line(results, "bulk-work", f"`{name}`")[column]) for column in (2, 5)]
+    return [Headline.parse(script_line(results, "bulk-work", f"`{name}`")[column]) for column in (2, 5)]
+
+
+def measured(results: Results, name: str) -> list[Headline]:
+    """Returns the figures of Penstock, of the tuned Kafka, and of Kafka with its defaults."""
+    if name in SCRIPT_HEADLINES:
+        return [*from_script(results, name), Headline.parse(script_line(results, "kafka-defaults", f"`{name}`")[1])]
     result, key = results.rows[name], "idle_mb" if name == MEMORY else ROW_BY_NAME[name].figures[0].key
-    ours, kafka = (median_and_range(result.values(system, key)) for system in (PENSTOCK, KAFKA))
-    return [Headline.parse(ours), Headline.parse(kafka + ("" if result.is_kafka_settled else " (not settled)"))]
+    return [Headline.parse(median_and_range(result.values(system, key)) + ("" if result.is_settled(system) else " (not settled)"))
+            for system in (PENSTOCK, KAFKA, KAFKA_DEFAULTS)]
 
 
 def summary_section(results: Results) -> str:
     lines = []
     for name, label in HEADLINES.items():
-        ours, tuned = measured(results, name)
-        defaults = Headline.parse(script_line(results, "kafka-defaults", f"`{name}`")[1])
-        kafka = [*defaults.cells(), "Defaults"] if defaults.value < tuned.value else [*tuned.cells(), "Tuned"]
+        ours, tuned, defaults = measured(results, name)
+        kafka = [*defaults.cells(), KAFKA_LABELS[KAFKA_DEFAULTS]] if defaults.value < tuned.value else [*tuned.cells(), KAFKA_LABELS[KAFKA]]
         lines.append([label, *ours.cells(), *kafka])
     return f"{table(HEADER, lines)}\n\nKafka ran both tuned and with its defaults, and each row shows its better result."

@@ -13,14 +13,15 @@ from ports import free_port
 from . import ROOT, BenchError
 from .rows import Row
 
-PENSTOCK, KAFKA, FLOOR, PREVIOUS = SYSTEMS = ("penstock", "kafka", "floor", "previous")
-PAGE_SYSTEMS = (PENSTOCK, KAFKA, FLOOR)
+# KAFKA is tuned for two cores, and KAFKA_DEFAULTS is not.
+PENSTOCK, KAFKA, KAFKA_DEFAULTS, FLOOR, PREVIOUS = SYSTEMS = ("penstock", "kafka", "kafka-defaults", "floor", "previous")
+PAGE_SYSTEMS = (PENSTOCK, KAFKA, KAFKA_DEFAULTS, FLOOR)
+KAFKA_LABELS = {KAFKA: "Tuned", KAFKA_DEFAULTS: "Defaults"}
 BENCH_PROGRAMS = penstock.BIN.parent / "tests"
 JVM = ("-Xms1g", "-Xmx1g", "-XX:+UseParallelGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
 # These are the heap and performance options of kafka-server-start.sh and kafka-run-class.sh.
 DEFAULT_JVM = ("-Xms1g", "-Xmx1g", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35",
                "-XX:+ExplicitGCInvokesConcurrent", "-XX:MaxInlineLevel=15")
-KAFKA_DEFAULTS = "kafka-defaults"  # This system is Kafka without our tuning.
 KAFKA_JVMS = {KAFKA: JVM, KAFKA_DEFAULTS: (*DEFAULT_JVM, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")}
 # The tuned Kafka gets one network thread for each of two cores. The delay lets Kafka remove a deleted topic's files from the start.
 KAFKA_SETTINGS = {KAFKA: {"num.network.threads": 2, "log.initial.task.delay.ms": 500}, KAFKA_DEFAULTS: {"log.initial.task.delay.ms": 500}}
@@ -167,8 +168,8 @@ class Floor(System):
         """The processes start with the topic."""
 
     def create_topic(self, topic: str, row: Row, *options: object) -> None:
-        tls = ("--tls-pem", self.identity.both) if row.tls and self.identity else ()
-        ports = ",".join(map(str, [self.tls_port] if tls else self.ports))
+        tls = ("--tls-pem", self.identity.both, "--tls-ca", self.ca.certificate) if row.tls and self.identity and self.ca else ()
+        ports = ",".join(map(str, [self.tls_port, *self.ports[1:]] if tls else self.ports))
         for node in range(len(self.ports)):
             logs = self.directory / f"data-{node}" / f"{topic}-all"
             logs.mkdir(parents=True)

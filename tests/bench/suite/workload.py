@@ -10,7 +10,7 @@ from math import ceil
 import penstock
 
 from . import BenchError, Sample, machine
-from .rows import LARGE, Kind, Row
+from .rows import BYTE_RATE, LARGE, Kind, Row
 from .systems import BENCH_PROGRAMS, System, java_command
 
 TOPIC, COLD_TOPIC = "load", "cold"
@@ -28,6 +28,14 @@ class Workload:
     seconds: float
     extra_arguments: str = ""
     wrapper: str = ""  # It is put before the measured client's command, with {pids} and {system} replaced.
+
+    @property
+    def new_page_cache_bytes(self) -> float:
+        """Returns the most that a run adds to the page cache, including its ramp. Small requests add little."""
+        if self.row.kind is Kind.COLD:
+            return 2e6 * COLD_MB_PER_SECOND * self.seconds
+        writes_much = BYTE_RATE in self.row.figures and self.row.kind is not Kind.BACKLOG
+        return (1.3e6 * WINDOW_MB_PER_SECOND if writes_much else 1e8) * self.seconds
 
     def prepare(self, system: System) -> None:
         """Creates and fills the topics that the next run needs."""

@@ -33,9 +33,9 @@ class BenchTest(unittest.TestCase):
         return directory / "0.log"
 
     def test_rows_run_on_penstock_and_on_the_floor(self):
-        table = run([sys.executable, TESTS / "bench/run.py", "--quick", "--systems", "penstock,floor", "--rows", "tls,end-to-end-3",
+        table = run([sys.executable, TESTS / "bench/run.py", "--quick", "--systems", "penstock,floor", "--rows", "small-tls-3,end-to-end-3",
                      "--pairs", 1, "--seconds", 0.1, "--directory", self.directory], timeout=240).stdout
-        for figure in "CPU s/GB", "End-to-end p99 ms":
+        for figure in "Requests/s", "End-to-end p99 ms":
             self.assertRegex(table, rf"\| {figure} \| [\d.,]+ \| [\d.,]+ \| [\d.]+ \(")
         self.assertEqual(list(self.directory.iterdir()), [])
 

@@ -10,14 +10,14 @@ from xml.etree import ElementTree
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
 from suite import ROOT, BenchError, machine, page, plots, report, stats
-from suite.results import Results, RowResult
+from suite.results import Results, RowResult, Warmup
 from suite.rows import MEMORY, ROWS
 from suite.scripts import PAGE_SCRIPTS, SCRIPTS
 from suite.stats import Ratio
-from suite.summary import HEADLINES
+from suite.summary import SCRIPT_HEADLINES
 from suite.systems import PAGE_SYSTEMS
 
-COSTS = {"penstock": 10, "kafka": 40, "floor": 8, "previous": 20}
+COSTS = {"penstock": 10, "kafka": 40, "kafka-defaults": 50, "floor": 8, "previous": 20}
 
 
 def complete_results():
@@ -27,9 +27,10 @@ def complete_results():
         conditions = {"client_cores": 0.5, "idle_systems_cores": 0.01, "other_cores": 0.02, "compiler_share": 0.01}
         samples = {system: [conditions | {figure.key: 1000 / cost if figure.is_rate else cost for figure in row.figures} for _ in range(5)]
                    for system, cost in COSTS.items() if system != "floor" or not row.why_no_floor}
-        results.rows[row.name] = RowResult(samples, 30, [60, 41, 40])
+        results.rows[row.name] = RowResult(samples, {system: Warmup(30, [60, 41, 40], True) for system in ("kafka", "kafka-defaults")})
     memory = {"idle_mb": 4, "connections_200_mb": 1, "connections_2000_mb": 9, "partitions_100_mb": 1, "partitions_1000_mb": 5}
-    results.rows[MEMORY] = RowResult({"penstock": [dict(memory) for _ in range(5)], "kafka": [{"idle_mb": 300}] * 5})
+    results.rows[MEMORY] = RowResult({"penstock": [dict(memory) for _ in range(5)], "kafka": [{"idle_mb": 300}] * 5,
+                                      "kafka-defaults": [{"idle_mb": 290}] * 5})
     return results
 
 
@@ -71,8 +72,8 @@ class ReportTest(unittest.TestCase):
     def setUp(self):
         self.results = complete_results()
 
-    def set_figure(self, row, key, values):
-        for sample, value in zip(self.results.rows[row].samples["penstock"], values):
+    def set_figure(self, row, key, values, system="penstock"):
+        for sample, value in zip(self.results.rows[row].samples[system], values):
             sample[key] = value
 
     def marked(self):
@@ -82,7 +83,7 @@ class ReportTest(unittest.TestCase):
         self.assertEqual(self.marked(), [])
         self.set_figure("cold", "end_to_end_p99_ms", [30] * 5)
         (line,) = self.marked()
-        self.assertTrue(line.endswith("| 0.75 (0.75-0.75) |  | **1.50 (1.50-1.50)** |"), line)
+        self.assertTrue(line.endswith("| 0.75 (0.75-0.75) |  | **1.50 (1.50-1.50)** | Tuned |"), line)
 
     def test_a_higher_cost_and_a_lower_rate_are_behind(self):
         self.results = self.results.only(PAGE_SYSTEMS)
@@ -90,10 +91,20 @@ class ReportTest(unittest.TestCase):
         self.set_figure("fsync", "requests_per_second", [20] * 5)
         self.assertEqual([line.split("**")[1] for line in self.marked()], ["1.25 (1.25-1.25)", "0.80 (0.80-0.80)"])
 
+    def test_each_figure_is_compared_with_the_better_kafka(self):
+        self.results = self.results.only(PAGE_SYSTEMS)
+        self.set_figure("small", "cpu_us_per_request", [20] * 5, "kafka-defaults")
+        self.set_figure("large", "megabytes_per_second", [200] * 5, "kafka-defaults")
+        self.assertEqual([line.split(" | ", 1)[1] for line in report.load_section(self.results).splitlines()[2:6]], [
+            "CPU µs/request | 10.0 | 20.0 | 8.00 | 0.50 (0.50-0.50) | 1.25 (1.25-1.25) | Defaults |",
+            "Requests/s | 100 | 25.0 | 125 | 4.00 (4.00-4.00) | 0.80 (0.80-0.80) | Tuned |",
+            "CPU s/GB | 10.0 | 40.0 | 8.00 | 0.25 (0.25-0.25) | 1.25 (1.25-1.25) | Tuned |",
+            "MB/s | 100 | 200 | 125 | **0.50 (0.50-0.50)** | 0.80 (0.80-0.80) | Defaults |"])
+
     def test_a_wide_spread_is_reported_as_noise(self):
         self.set_figure("small-3", "cpu_us_per_request", [12, 16, 22, 30, 38])
         (line,) = self.marked()
-        self.assertTrue(line.endswith("**1.09 (0.60-1.90)**, within noise |"), line)
+        self.assertTrue(line.endswith("**1.09 (0.60-1.90)**, within noise | Tuned |"), line)
 
     def test_the_page_leaves_out_the_earlier_build(self):
         def text(results):
@@ -103,7 +114,7 @@ class ReportTest(unittest.TestCase):
         self.assertIn("Previous", text(self.results))
 
     def test_an_unsettled_kafka_is_flagged_wherever_it_appears(self):
-        self.results.rows["small"].is_kafka_settled, self.results.rows["small"].warmup_seconds = False, 905
+        self.results.rows["small"].warmups["kafka"] = Warmup(905, [60, 40], False)
         self.assertIn("| 10.0 | 40.0 (not settled after 15 min) | 8.00 | 20.0 | 0.25 (", report.load_section(self.results))
         self.assertIn(">small (not settled)<", plots.plots(self.results)["benchmark-cpu.svg"][1])
 
@@ -138,8 +149,8 @@ class FilesTest(unittest.TestCase):
         results = complete_results().only(PAGE_SYSTEMS)
         results.scripts = dict.fromkeys(PAGE_SCRIPTS, "Progress.\n| The first consumed record | 1 (1-2) | 2 (2-3) |\n")
         results.scripts |= dict.fromkeys(("failover", "failover-kafka"), "| killed |\n| leader | 10 | 0.4 | 0.5 | 0.6 | 1 | 2 | 3 |")
-        results.scripts["kafka-defaults"] = "\n".join(f"| `{name}` | {'9.00' if name == 'small' else '1,000'} (8-2,000) |"
-                                                      for name in HEADLINES)
+        results.scripts["kafka-defaults"] = "\n".join(f"| `{name}` | {'0.30' if name == 'failover' else '1,000'} (0.2-2,000) |"
+                                                      for name in SCRIPT_HEADLINES)
         self.assertRaisesRegex(BenchError, "one line with `idle`", page.write_manual, self.directory, results, self.directory)
         results.scripts["bulk-work"] = ("| `idle` | 1 | 2 (1-3) | 3 | 4 | 5 (4-6) |\n"
                                         "| `replicas` | 1 | 2.5 (2-3) | 3 | 4 | 50 (9-1,000), **2 failed** |")
@@ -147,8 +158,8 @@ class FilesTest(unittest.TestCase):
         self.assertNotRegex("".join(path.read_text() for path in pages), r"Stale\.|Progress\.")
         readme = (self.directory / "README.md").read_text()
         self.assertIn("one replica to three | 2.5 | 2 to 3 | 50, **2 failed** | 9 to 1,000 | Tuned |", readme)
-        self.assertIn("on one broker | 10.0 | 10.0 to 10.0 | 9.00 | 8 to 2,000 | Defaults |", readme)
-        self.assertIn("without a warm-up | 0.4 | up to 0.6 |", readme)
+        self.assertIn("1 GB heap | 4.00 | 4.00 to 4.00 | 290 | 290 to 290 | Defaults |", readme)
+        self.assertIn("without a warm-up | 0.4 | up to 0.6 | 0.30 | 0.2 to 2,000 | Defaults |", readme)
         self.assertEqual((self.directory / "docs/images" / page.TIMELINE_FILE).read_text(), "<svg/>")
 
     def test_a_section_without_its_end_marker_is_refused(self):

@@ -3,7 +3,7 @@ cmake_minimum_required(VERSION 4.4)
 include(cmake/PenstockFindClang.cmake)
 set(CMAKE_BUILD_TYPE_INIT Release)
 # This is the only source of the version. After you change it, run `scripts/checks/version.py --update`.
-project(penstock VERSION 0.6.0 LANGUAGES CXX)
+project(penstock VERSION 0.7.0 LANGUAGES CXX)
 
 option(PENSTOCK_FUZZ "Build the libFuzzer targets under tests/fuzz" OFF)
 option(PENSTOCK_TESTS "Build the tests" ON)

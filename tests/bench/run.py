@@ -8,7 +8,8 @@
     tests/bench/run.py --quick --rows small --previous DIR    Compare two builds on one row.
 
 Results are saved after each row, and the same command resumes an interrupted run. The page is written only when every row
-has been measured on Penstock, both configurations of Kafka and the floor with at least the default settings. It never shows an earlier build.
+has been measured on Penstock, both configurations of Kafka and the floor with at least the default settings.
+It never shows an earlier build.
 The clients come from PENSTOCK_BIN, and Kafka's jars from PENSTOCK_KAFKA_LIBS.
 """
 import argparse

@@ -63,6 +63,7 @@ class RestoreTest(BackupTest):
         target = self.site("target", overrides={**AUTHORIZER, "penstock.restore.required": "true"})
         self.assertEqual(target.http("backups?prefix=source%2F")[1]["backups"], [backup])
         self.assertEqual(target.wire.init()[0], CLOSED)
+        wait_until(lambda: self.objects("access/*/[0-9]*"), WAIT_SECONDS, "the source has recorded its ACLs and users")
         before = {path: path.stat().st_mtime_ns for path in self.objects()}
         target.job("Restore", "first", prefix="source")
         self.assertEqual(before, {path: path.stat().st_mtime_ns for path in self.objects()})

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Clusters of Kafka 3.7 to 4.2, formatted by their own release with its default features, are replaced by Penstock node by node
 and back again. Groups and transactions stay in use, no client restarts, and nothing is lost."""
-import pathlib
 import re
 import shutil
 import sys
@@ -16,6 +15,7 @@ from safety import wait_isr, wait_replicas_equal
 from secure import Client
 
 NODES = (1, 2, 3)
+UNCOMPACTED = 0x7fff_ffff_7065_6e73  # This is kUncompactedTimestamp.
 INTERNAL = {"offsets.topic": "__consumer_offsets", "transaction.state.log": "__transaction_state"}
 OVERRIDES = {"default.replication.factor": "3", "min.insync.replicas": "2", "num.partitions": "3",
              "metadata.log.max.record.bytes.between.snapshots": "4000",
@@ -101,9 +101,7 @@ class ReleasesTest(unittest.TestCase):
         print(f"{acknowledged} records were acknowledged and delivered", flush=True)
 
     def check_only_penstock_proves_that_nothing_was_compacted(self):
-        header = (pathlib.Path(__file__).resolve().parents[3] / "broker/replication/types.h").read_text()
-        timestamp = int(re.search(r"kUncompactedTimestamp = (.+);", header)[1].replace("'", ""), 0)
-        partitions = [{"PartitionIndex": index, "Timestamp": timestamp} for index in range(3)]
+        partitions = [{"PartitionIndex": index, "Timestamp": UNCOMPACTED} for index in range(3)]
         for node in self.cluster.nodes.values():
             with Client(node.port) as client:
                 topic, = client.call("ListOffsets", 2, ReplicaId=-1, Topics=[{"Name": "numbers", "Partitions": partitions}])["Topics"]

@@ -15,7 +15,7 @@ from verifiable import Writer  # noqa: E402
 
 # Failed uploads are deleted after twice the timeout.
 QUICK_FAILURES = {"penstock.object.store.timeout.ms": "1500", "penstock.object.store.attempts": "1"}
-UNCOMPACTED = -(1 << 32)
+UNCOMPACTED = 0x7fff_ffff_7065_6e73
 
 
 class MinioTest(TieredTest):

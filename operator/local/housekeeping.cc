@@ -5,6 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/aio/sleep.h"
+#include "base/disk.h"
 #include "base/log.h"
 
 namespace penstock::local {
@@ -13,6 +15,8 @@ namespace {
 
 constexpr base::Logger housekeeping_log("housekeeping");
 constexpr const char* kClaimFinalizer = "kubernetes.io/pvc-protection";
+constexpr const char* kClaimResource = "persistentvolumeclaims";
+constexpr base::Duration kDeletionRetryDelay = base::seconds(10);
 
 bool is_used(const Store& store, const std::string& ns, const std::string& claim) {
   for (const ObjectPtr& pod : store.list("pods", ns)) {
@@ -66,11 +70,9 @@ void expand_claim(Objects& objects, const Kind& kind, const Json& claim) {
                           name_of(claim), done.error().what());
 }
 
-void release_claim(Objects& objects, const Kind& kind, const HostPaths& paths, const Json& claim) {
+void remove_claim_finalizer(Objects& objects, const Kind& kind, const Json& claim) {
   const std::string ns = namespace_of(claim);
   const std::string name = name_of(claim);
-  std::error_code ignored;
-  std::filesystem::remove_all(paths.volume_of(ns, name), ignored);
   Json changed = claim;
   std::erase_if(changed["metadata"]["finalizers"].get_ref<Json::array_t&>(),
                 [](const Json& finalizer) { return finalizer == kClaimFinalizer; });
@@ -87,18 +89,47 @@ bool is_bound(const Json& claim) {
 
 }  // namespace
 
-void reconcile_claims(Objects& objects, const HostPaths& paths) {
-  const Kind* kind = objects.kinds().find_resource("persistentvolumeclaims");
-  for (const ObjectPtr& claim : objects.store().list("persistentvolumeclaims", "")) {
+void Claims::reconcile() {
+  const Kind* kind = objects_.kinds().find_resource(kClaimResource);
+  for (const ObjectPtr& claim : objects_.store().list(kClaimResource, "")) {
+    const ObjectKey key{kClaimResource, namespace_of(*claim), name_of(*claim)};
+    if (releasing_.contains(key)) continue;
     if (is_being_deleted(*claim)) {
-      if (is_bound(*claim) && !is_used(objects.store(), namespace_of(*claim), name_of(*claim)))
-        release_claim(objects, *kind, paths, *claim);
+      if (!is_deleting_ && is_bound(*claim) && !is_used(objects_.store(), key.ns, key.name))
+        aio::spawn(gate_, "PVC deletion", release(key, uid_of(*claim)));
     } else if (!is_bound(*claim)) {
-      bind_claim(objects, *kind, paths, *claim);
+      bind_claim(objects_, *kind, paths_, *claim);
     } else {
-      expand_claim(objects, *kind, *claim);
+      expand_claim(objects_, *kind, *claim);
     }
   }
+}
+
+aio::Task<> Claims::stop() {
+  stopping_.cancel();
+  co_await gate_.close();
+}
+
+aio::Task<> Claims::release(ObjectKey key, std::string uid) {
+  releasing_.insert(key);
+  is_deleting_ = true;
+  auto remove = [directory = paths_.volume_of(key.ns, key.name)] {
+    return base::PosixDisk().remove_all(directory);
+  };
+  const base::Result<> removed = co_await aio::run_blocking(reactor_, std::move(remove));
+  is_deleting_ = false;
+  if (stopping_.is_cancelled()) co_return;
+  if (!removed) {
+    housekeeping_log.warn("Failed to delete the directory of PVC {}/{}; retrying: {}", key.ns, key.name,
+                          removed.error().what());
+    reconcile();
+    if (!co_await aio::sleep_for(reactor_, kDeletionRetryDelay, stopping_.token())) co_return;
+  } else if (const ObjectPtr claim = objects_.store().get(key); claim && uid_of(*claim) == uid) {
+    // Otherwise the user has removed the finalizer meanwhile, and this is a new PVC.
+    remove_claim_finalizer(objects_, *objects_.kinds().find_resource(kClaimResource), *claim);
+  }
+  releasing_.erase(key);
+  reconcile();
 }
 
 void trim_events(Objects& objects) {

@@ -3,6 +3,14 @@
 // Threads: one reactor.
 #pragma once
 
+#include <set>
+#include <string>
+#include <utility>
+
+#include "base/aio/cancel.h"
+#include "base/aio/gate.h"
+#include "base/aio/reactor.h"
+#include "base/aio/task.h"
 #include "operator/local/objects.h"
 #include "operator/local/pod_plan.h"
 
@@ -12,7 +20,29 @@ inline constexpr std::size_t kEventsMax = 1000;
 
 // Claims get a directory and become Bound; a deleted one keeps its directory while a pod uses it that has
 // started.
-void reconcile_claims(Objects& objects, const HostPaths& paths);
+//
+// The directory is deleted on the blocking pool, because that can take minutes. The PVC stays until that has
+// succeeded, so a new PVC of its name never gets the old files.
+class Claims {
+ public:
+  Claims(aio::Reactor& reactor, Objects& objects, HostPaths paths)
+      : reactor_(reactor), objects_(objects), paths_(std::move(paths)) {}
+
+  void reconcile();
+  // Waits for a running deletion, but leaves its PVC to the next start.
+  aio::Task<> stop();
+
+ private:
+  aio::Task<> release(ObjectKey key, std::string uid);
+
+  aio::Reactor& reactor_;
+  Objects& objects_;
+  const HostPaths paths_;
+  std::set<ObjectKey> releasing_;
+  bool is_deleting_ = false;  // One deletion runs at a time, so that the journal has a thread too.
+  aio::CancelSource stopping_;
+  aio::Gate gate_;
+};
 
 // When there are more than kEventsMax events, the oldest leave, and a tenth more of them than need be: else
 // each further event would be another look at all of them.

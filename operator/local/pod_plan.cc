@@ -90,6 +90,9 @@ class Planner {
       if (is_being_deleted(*found) && !has_started(pod_))
         return base::fail(Errc::kNotFound,
                           fmt::format("persistentvolumeclaim \"{}\" is being deleted", claim));
+      // The directory of an earlier PVC with this name may still be being deleted.
+      if (text_at(*found, "/spec/volumeName").empty() && !has_started(pod_))
+        return base::fail(Errc::kNotFound, fmt::format("persistentvolumeclaim \"{}\" is not bound", claim));
       directory = paths_.volume_of(ns_, claim);
     } else if (volume.contains("configMap")) {
       TRY(add_files(volume["configMap"], "configmaps", text_at(volume, "/configMap/name"), directory));

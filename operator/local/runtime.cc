@@ -61,6 +61,7 @@ struct Runtime::Impl {
         objects(store, kinds, clock, random),
         journal(reactor, disk, store, options.home + "/state"),
         garbage(objects),
+        claims(reactor, objects, paths),
         addresses(disk, options.home + "/state/addresses.json", options.network),
         transport(reactor),
         api(objects),
@@ -78,6 +79,7 @@ struct Runtime::Impl {
   Objects objects;
   Journal journal;
   GarbageCollector garbage;
+  Claims claims;
   AddressBook addresses;
   aio::AsioTransport transport;
   Api api;
@@ -139,6 +141,7 @@ aio::Task<> Runtime::stop(bool keeps_processes) {
   co_await r.pods.stop(keeps_processes);
   co_await r.proxy.stop();
   co_await r.server.stop();
+  co_await r.claims.stop();
   co_await r.journal.stop();
 }
 
@@ -226,7 +229,7 @@ void Runtime::Impl::pass() {
   if (std::exchange(has_new_event, false)) trim_events(objects);
   if (!std::exchange(has_work, false)) return;
   reconcile_stateful_sets(objects);
-  reconcile_claims(objects, paths);
+  claims.reconcile();
   pods.sync();
   proxy.sync();
 }

@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
+#include "base/aio/sim_scheduler.h"
 #include "operator/local/stateful_set.h"
 
 namespace penstock::local::housekeeping_test {
@@ -35,7 +36,8 @@ class ClaimsTest : public ::testing::Test {
   void pass() {
     for (int i = 0; i < 3; ++i) {
       reconcile_stateful_sets(objects_);
-      reconcile_claims(objects_, paths_);
+      claims_.reconcile();
+      scheduler_.run_for(base::seconds(1));
     }
   }
   void start_pod() {
@@ -59,6 +61,9 @@ class ClaimsTest : public ::testing::Test {
   Store store_;
   Kinds kinds_;
   Objects objects_{store_, kinds_, clock_, random_};
+  aio::SimScheduler scheduler_{1};
+  aio::SimReactor reactor_{scheduler_};
+  Claims claims_{reactor_, objects_, paths_};
 };
 
 TEST_F(ClaimsTest, AnExpansionCompletesAtOnce) {
@@ -92,6 +97,30 @@ TEST_F(ClaimsTest, ADeletedOneGoesWithItsPodAndTheNextPodHasANewOne) {
   EXPECT_FALSE(is_being_deleted(*store_.get(kClaim)));
   EXPECT_FALSE(std::filesystem::exists(record()));
   EXPECT_TRUE(plan());
+}
+
+TEST_F(ClaimsTest, ADeletedOneStaysUntilTheBlockingPoolHasDeletedItsDirectory) {
+  std::ofstream(record()) << "x";
+  ASSERT_TRUE(objects_.remove(kind("persistentvolumeclaims"), "default", "data-a-0", {}));
+  claims_.reconcile();
+  EXPECT_TRUE(store_.get(kClaim));
+  EXPECT_TRUE(std::filesystem::exists(record()));
+  scheduler_.run_for(base::seconds(1));
+  EXPECT_FALSE(store_.get(kClaim));
+  EXPECT_FALSE(std::filesystem::exists(record()));
+}
+
+TEST_F(ClaimsTest, APodWaitsForTheDeletionEvenIfTheUserRemovesTheFinalizer) {
+  ASSERT_TRUE(objects_.remove(kind("persistentvolumeclaims"), "default", "data-a-0", {}));
+  claims_.reconcile();
+  objects_.forget(kClaim);
+  objects_.forget(kPod);
+  reconcile_stateful_sets(objects_);
+  claims_.reconcile();
+  EXPECT_EQ(plan().error().what(), "persistentvolumeclaim \"data-a-0\" is not bound");
+  scheduler_.run_for(base::seconds(1));
+  EXPECT_TRUE(plan());
+  EXPECT_TRUE(std::filesystem::exists(paths_.volume_of("default", "data-a-0")));
 }
 
 }  // namespace

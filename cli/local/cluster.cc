@@ -73,6 +73,7 @@ Result<> stop_and_clean(const LocalHome& home, bool deletes_data) {
   TRY(stop_programs(home));
   if (deletes_data) {
     const bool has_objects = remove_unused_default_storage(home);
+    say("Deleting the data, which can take minutes with thousands of partitions ...");
     TRY(home.remove_data());
     say(fmt::format("Stopped the cluster and deleted its data from {}.", home.path()));
     if (has_objects)

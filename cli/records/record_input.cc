@@ -179,7 +179,8 @@ Result<> RecordInput::send_all(producer::RecordProducer& sender, producer::LineO
     if (line.size <= line.text.size() || is_json()) return add_record(line, number, records);
     outcomes.report_failure(
         number, -1, static_cast<std::int64_t>(line.size),
-        fmt::format("the line is longer than {} bytes (max.request.size)", line.text.size()));
+        fmt::format("the line is longer than {} bytes; raise max.request.size with --command-property",
+                    line.text.size()));
     return {};
   };
   const auto send = [&] {

@@ -156,7 +156,7 @@ StepResult replace(ClusterContext& context, Pod pod) {
   const Json* live = context.pod_of(pod.node_id);
   const std::string changes = live == nullptr ? "the pod template" : describe_restart(context, *live);
   log.info("Restarting pod {} to apply changes to {}", pod.meta.key(), changes);
-  context.rollout->message = "Restarting pod " + pod.meta.name + " to apply the new configuration";
+  context.rollout->message = "Restarting pod " + pod.meta.name;
   context.rollout->progress_ms = context.wall_ms;
   kube::DeleteOptions only_this;
   only_this.uid = pod.meta.uid;

@@ -42,12 +42,11 @@ TEST(Rollout, StopsOneBrokerAfterTheOtherAndTheControllerLast) {
   change(world);
   world.pass();
   EXPECT_EQ(world.brokers.reserved, (std::vector<std::int32_t>{0}));
-  EXPECT_EQ(status(world)["rollout"],
-            (Json{{"podsTotal", 3},
-                  {"podsUpdated", 0},
-                  {"brokerId", 0},
-                  {"lastProgressTime", "2026-01-02T00:00:00Z"},
-                  {"message", "Restarting pod demo-0 to apply the new configuration"}}));
+  EXPECT_EQ(status(world)["rollout"], (Json{{"podsTotal", 3},
+                                            {"podsUpdated", 0},
+                                            {"brokerId", 0},
+                                            {"lastProgressTime", "2026-01-02T00:00:00Z"},
+                                            {"message", "Restarting pod demo-0"}}));
   EXPECT_EQ(condition(world, "Ready")["reason"], "Progressing");
   world.settle();
   EXPECT_EQ(world.brokers.reserved, (std::vector<std::int32_t>{0, 2, 1}));

@@ -1,5 +1,6 @@
 #include "base/net/socket_buffers.h"
 
+#include <linux/inet_diag.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -15,7 +16,12 @@ constexpr std::size_t kReceiveBytesMin = 128 << 10;
 constexpr std::size_t kReceiveBytesMax = 1 << 30;
 // The kernel grows a receive buffer by about this factor at once.
 constexpr std::size_t kGrowthFactor = 4;
-constexpr std::size_t kReceiveBufferLock = 2;  // This is SOCK_RCVBUF_LOCK of <linux/socket.h>.
+// These are SOCK_SNDBUF_LOCK and SOCK_RCVBUF_LOCK of <linux/socket.h>.
+constexpr int kSendBufferLock = 1;
+constexpr int kReceiveBufferLock = 2;
+// This is the usual net.core.wmem_max. The kernel doubles it, which allows 4 GB/s at that round trip time.
+constexpr std::size_t kNearSendBytes = 208 << 10;
+constexpr std::uint32_t kNearRoundTripUsMax = 100;
 constexpr std::size_t kUnsentBytesMin = 16 << 10;
 // More unsent bytes would save hardly any wake-ups.
 constexpr std::size_t kUnsentBytesMax = 256 << 10;
@@ -36,6 +42,14 @@ base::Duration round_trip_time(int descriptor) {
   socklen_t size = sizeof info;
   if (::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
   return base::microseconds(info.tcpi_rtt);
+}
+
+// No other congestion control reports as many bytes.
+bool is_near_under_bbr(int descriptor) {
+  tcp_bbr_info info{};
+  socklen_t size = sizeof info;
+  return ::getsockopt(descriptor, IPPROTO_TCP, TCP_CC_INFO, &info, &size) == 0 && size == sizeof info &&
+         info.bbr_min_rtt <= kNearRoundTripUsMax;
 }
 }  // namespace
 
@@ -60,8 +74,10 @@ std::size_t SocketBufferShare::share_among(RecentCount& sockets) {
 
 void SocketBufferShare::update() {
   const std::size_t bytes = std::exchange(bytes_since_update_, 0);
-  if (direction_ == Direction::kSend)
-    return limit_unsent_bytes(share_among(budget_->senders) / kUnsentDivisor);
+  if (direction_ == Direction::kSend) {
+    limit_unsent_bytes(share_among(budget_->senders) / kUnsentDivisor);
+    return avoid_pacing();
+  }
   sample_bytes_ += bytes;
   if (sample_bytes_ >= kSampleBytes) measure_demand();
   limit_receive_buffer();
@@ -80,11 +96,18 @@ void SocketBufferShare::limit_unsent_bytes(std::size_t share) {
   if (std::exchange(applied_bytes_, bytes) != bytes) set_option(IPPROTO_TCP, TCP_NOTSENT_LOWAT, bytes);
 }
 
+// With megabytes in flight, BBR takes a near consumer's pace for the link's bandwidth, and then sets a timer
+// for each packet. Those timers can cost as much CPU time as the transfer.
+void SocketBufferShare::avoid_pacing() {
+  const bool is_near = is_near_under_bbr(descriptor_);
+  if (is_near && !is_frozen_) set_option(SOL_SOCKET, SO_SNDBUF, kNearSendBytes);
+  set_frozen(is_near);
+}
+
 void SocketBufferShare::limit_receive_buffer() {
-  int value = 0;
-  socklen_t size = sizeof value;
-  if (::getsockopt(descriptor_, SOL_SOCKET, SO_RCVBUF, &value, &size) != 0) return;
-  const auto bytes = static_cast<std::size_t>(value);
+  const std::optional<int> value = option(SO_RCVBUF);
+  if (!value) return;
+  const auto bytes = static_cast<std::size_t>(*value);
   const std::size_t both = samples_left_ > 0 ? share_among(budget_->receivers) : 0;
   const std::size_t share = std::clamp(both - both / kUnsentDivisor, kReceiveBytesMin, kReceiveBytesMax);
   const std::size_t tuned_bytes_max = share / kGrowthFactor;
@@ -103,8 +126,17 @@ void SocketBufferShare::limit_receive_buffer() {
 }
 
 void SocketBufferShare::set_frozen(bool is_frozen) {
-  if (std::exchange(is_frozen_, is_frozen) != is_frozen)
-    set_option(SOL_SOCKET, SO_BUF_LOCK, is_frozen ? kReceiveBufferLock : 0);
+  if (std::exchange(is_frozen_, is_frozen) == is_frozen) return;
+  const int lock = direction_ == Direction::kSend ? kSendBufferLock : kReceiveBufferLock;
+  const int others = option(SO_BUF_LOCK).value_or(0) & ~lock;
+  set_option(SOL_SOCKET, SO_BUF_LOCK, static_cast<std::size_t>(is_frozen ? others | lock : others));
+}
+
+std::optional<int> SocketBufferShare::option(int option) const {
+  int value = 0;
+  socklen_t size = sizeof value;
+  if (::getsockopt(descriptor_, SOL_SOCKET, option, &value, &size) != 0) return std::nullopt;
+  return value;
 }
 
 // The socket also works without an option, such as SO_BUF_LOCK before Linux 5.14.

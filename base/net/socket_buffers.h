@@ -3,6 +3,7 @@
 // The sockets that are transferring data share a budget equally. For sending, the share limits only the bytes
 // that are not yet sent, so it does not slow a distant peer. For receiving, the kernel tunes the buffer as
 // usual until it approaches the share. A socket that the smallest receive buffer does not slow has no share.
+// Under BBR, a near peer also gets a small send buffer, which saves CPU time.
 // docs/adr/0047-request-admission.md explains the socket options.
 //
 // Bounds: Every socket has a minimum, and its share changes only when it transfers data. The budget can
@@ -13,6 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "base/clock.h"
 #include "base/net/recent_count.h"
@@ -47,16 +49,18 @@ class SocketBufferShare {
   std::size_t share_among(RecentCount& sockets);
   void update();
   void limit_unsent_bytes(std::size_t share);
+  void avoid_pacing();
   void measure_demand();
   void limit_receive_buffer();
   void set_frozen(bool is_frozen);
+  std::optional<int> option(int option) const;
   void set_option(int level, int option, std::size_t value) const;
 
   const std::shared_ptr<SocketBufferBudget> budget_;
   const int descriptor_;
   const Direction direction_;
   RecentCount::Member member_;
-  bool is_frozen_ = false;         // The kernel may not grow the receive buffer.
+  bool is_frozen_ = false;         // The kernel may not grow the buffer of this direction.
   std::size_t applied_bytes_ = 0;  // This is the last size that was imposed, or 0.
   std::size_t bytes_since_update_ = 0;
   base::MonoTime sample_began_at_{};

@@ -1,10 +1,12 @@
 #include "base/net/socket_buffers.h"
 
 #include <linux/sockios.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 
 #include <list>
+#include <string_view>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -107,6 +109,27 @@ TEST_F(SocketBuffers, ABufferGrowsAgainOnceTheOtherSocketsAreIdle) {
   clock_.advance(base::seconds(5));
   receive(pair, 1 << 20);
   EXPECT_GT(receive_buffer_bytes(pair), 256U << 10);
+}
+
+TEST_F(SocketBuffers, ANearClientKeepsASmallSendBufferOnlyUnderBbr) {
+  const iovec part{block_.data(), block_.size()};
+  for (const std::string_view name : {"reno", "bbr"}) {
+    connect(1);
+    Pair& pair = pairs_.back();
+    if (::setsockopt(pair.server_descriptor, IPPROTO_TCP, TCP_CONGESTION, name.data(), name.size()) != 0)
+      GTEST_SKIP() << "The kernel does not allow the congestion control " << name << ".";
+    for (std::size_t sent = 0; sent < 4 << 20;) {
+      sent += pair.server->try_write({&part, 1}, false).value().bytes;
+      (void)::recv(pair.client.native_handle(), block_.data(), block_.size(), 0);
+    }
+    // This changes the lock of the receive buffer, which shares a socket option with the other.
+    receive(pair, 4 << 20);
+    int locks = 0;
+    socklen_t size = sizeof locks;
+    if (::getsockopt(pair.server_descriptor, SOL_SOCKET, SO_BUF_LOCK, &locks, &size) != 0)
+      GTEST_SKIP() << "SO_BUF_LOCK needs Linux 5.14.";
+    EXPECT_EQ((locks & 1) != 0, name == "bbr") << name;
+  }
 }
 
 TEST_F(SocketBuffers, ANewClientTakesAShareBeforeItsFirstSample) {

@@ -68,7 +68,8 @@ class Workload:
         return sample
 
     def free_disk_space(self, system: System) -> None:
-        if self.row.kind is not Kind.BACKLOG and sum(file.stat().st_size for file in system.log_files(TOPIC)) > TOPIC_BYTES_MAX:
+        """A backlog is written again for each run, because a kernel that reclaims idle memory would evict parts of it."""
+        if self.row.kind is Kind.BACKLOG or sum(file.stat().st_size for file in system.log_files(TOPIC)) > TOPIC_BYTES_MAX:
             system.delete_topic(TOPIC)
 
     def client(self, system: System, command: Sequence[object], is_measured: bool) -> str:

@@ -246,7 +246,9 @@ struct ResourceFacts {
     std::vector<std::string> damage{};
     bool has_sidecar = false;
     std::string demotion{};   // This is the cause, if the broker is demoted.
-    bool is_running = false;  // This refers to the broker's container.
+    bool is_running = false;  // This and the next field refer to the broker's container.
+    bool has_exited_before = false;
+    bool is_terminating = false;
     std::string node{};
 
     // Returns what kubectl needs to select the broker's container in a pod that has no default container.

@@ -90,7 +90,7 @@ void tell_down(Case& found, std::int32_t id, const BrokerFacts& broker) {
                         {"Check the pod's events if it does not start",
                          found.kubectl("describe pod " + shell_word(pod->name))}};
     // One that has never run, for want of a node or an image, has no log.
-    if (!pod->state.empty() && !pod->state.contains("last exited"))
+    if (!pod->state.empty() && !pod->has_exited_before)
       finding.remedies = {
           {"Check the pod's events to see why it does not start", finding.remedies.back().command}};
     if (pod->is_running && pod->state.empty())
@@ -98,6 +98,9 @@ void tell_down(Case& found, std::int32_t id, const BrokerFacts& broker) {
           {"The broker has not exited. Read its log: it may be frozen, or isolated because it reaches no "
            "other node",
            found.log_of(id)}};
+    if (pod->is_terminating)
+      finding.remedies = {{"The pod is terminating. Wait for it to be replaced",
+                           found.kubectl("get pod " + shell_word(pod->name) + " -o wide")}};
     return;
   }
   finding.remedies = {

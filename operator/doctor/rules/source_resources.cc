@@ -24,6 +24,7 @@ void read_pod(const Json& object, ResourceFacts::Pod& pod) {
   pod.ip = text_at(object, "/status/podIP");
   pod.node = text_at(object, "/spec/nodeName");
   pod.is_ready = text_at(kube::find_condition(object, "Ready"), "/status") == "True";
+  pod.is_terminating = kube::is_being_deleted(object);
   const Json& scheduled = kube::find_condition(object, "PodScheduled");
   if (text_at(scheduled, "/status") == "False") pod.state += ": " + text_at(scheduled, "/message");
   for (const Json& status : kube::list_at(object, "/status/containerStatuses")) {
@@ -38,6 +39,7 @@ void read_pod(const Json& object, ResourceFacts::Pod& pod) {
       pod.state += ": " + why;
     const Json& end = kube::object_at(status, "/lastState/terminated");
     if (end.empty()) continue;
+    pod.has_exited_before = true;
     pod.has_run_out_of_memory |= text_at(end, "/reason") == "OOMKilled";
     pod.state += fmt::format("; the container last exited with code {} ({}), restart count {}",
                              kube::number_at(end, "/exitCode", 0), text_at(end, "/reason"),

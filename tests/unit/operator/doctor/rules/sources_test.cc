@@ -86,6 +86,19 @@ TEST(ReadResources, DoesNotTakeAnIsolatedBrokerForOneThatHasExited) {
   EXPECT_EQ(diagnose(facts, facts).findings.at(0).reason, "BrokerCutOff");
 }
 
+TEST(ReadResources, DoesNotCallATerminatingBrokerFrozen) {
+  const auto cluster = kube::parse_json(R"({"metadata": {"name": "demo", "namespace": "kafka"},
+      "status": {"brokers": [{"id": 1, "pod": "demo-1"}]}})");
+  const auto pod = kube::parse_json(R"({
+      "metadata": {"name": "demo-1", "namespace": "kafka", "deletionTimestamp": "2027-01-01T00:00:00Z"},
+      "status": {"containerStatuses": [{"state": {"running": {}}}]}})");
+  Facts facts;
+  facts.resource = read_resources(*cluster, {&*pod}, {});
+  facts.brokers[1];
+  EXPECT_EQ(diagnose(facts, facts).findings.at(0).remedies.at(0).command,
+            "kubectl -n kafka get pod demo-1 -o wide");
+}
+
 TEST(ReadResources, BlamesADownNodeForItsBroker) {
   const auto cluster = kube::parse_json(R"({"metadata": {"name": "demo", "namespace": "kafka"},
       "status": {"brokers": [{"id": 1, "pod": "demo-1"}]}})");

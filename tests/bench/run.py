@@ -112,7 +112,8 @@ def describe_setup(options: argparse.Namespace, programs: dict[str, pathlib.Path
     if missing := [name for name in tools if not shutil.which(name)]:
         raise BenchError(f"These programs are not in PATH: {', '.join(missing)}. Install them and run the same command again.")
     checksums = {} if options.quick else {name: hashlib.sha256(path.read_bytes()).hexdigest() for name, path in files.items()}
-    return checksums | {name: f"{getattr(options, name):g}" for name in DEFAULTS}
+    settings = {name: f"{getattr(options, name):g}" for name in DEFAULTS}
+    return checksums | settings | {"machine": machine.describe_host(options.directory)}
 
 
 def save(options: argparse.Namespace, results: Results) -> None:

@@ -113,10 +113,13 @@ def backed_free_memory(size_bytes: float) -> Iterator[None]:
 
 
 def describe(directory: pathlib.Path) -> str:
+    return f"{datetime.date.today()}, {describe_host(directory)}"
+
+
+def describe_host(directory: pathlib.Path) -> str:
     models = re.findall(r"model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text()) or [platform.machine()]
     memory_gib = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / 2**30
     file_system = subprocess.check_output(["df", "--output=fstype", directory], text=True).split()[-1]
     kernel = ".".join(platform.release().split(".")[:2])
     congestion = pathlib.Path("/proc/sys/net/ipv4/tcp_congestion_control").read_text().strip()
-    return (f"{datetime.date.today()}, {models[0]}, {CORES} cores, {memory_gib:.0f} GiB of memory, Linux {kernel}, {file_system}, "
-            f"TCP {congestion}")
+    return f"{models[0]}, {CORES} cores, {memory_gib:.0f} GiB of memory, Linux {kernel}, {file_system}, TCP {congestion}"

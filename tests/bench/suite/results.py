@@ -41,7 +41,7 @@ class RowResult:
 
 @dataclasses.dataclass
 class Results:
-    setup: dict[str, str]  # It holds the settings and the programs' checksums, which a resumed run must share.
+    setup: dict[str, str]  # It holds the settings, the machine and the programs' checksums, which a resumed run must share.
     machine: str
     rows: dict[str, RowResult] = dataclasses.field(default_factory=dict)
     scripts: dict[str, str] = dataclasses.field(default_factory=dict)

@@ -70,6 +70,11 @@ class BenchTest(unittest.TestCase):
             self.assertIn(message, errors)
             self.assertNotIn("Traceback", errors)
 
+    def test_results_from_another_machine_are_not_resumed(self):
+        (self.directory / "results.json").write_text('{"setup": {"machine": "another machine"}}')
+        command = [word for word in self.small_row() if word != "--quick"]
+        self.assertIn("different values of: machine", run(command, check=False).stderr)
+
     def test_end_offsets_must_match_the_acknowledged_records(self):
         # Node 1 follows a silent socket, so no record of node 0 is acknowledged until both producers have written.
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))

@@ -369,16 +369,11 @@ void FetcherState::take(const PartitionKey& key, const Answer& answer, std::opti
   }
 }
 
-base::Duration FetcherState::skips_failing_for(base::MonoTime now) const {
-  const base::Duration time = now - skips_failing_since_.value_or(now);
-  return time > 2 * kSkipTimeout ? base::Duration::zero() : time;
-}
-
 bool FetcherState::skips_uploaded_records(const Partition& partition, const Followed& followed) const {
   const storage::Log& log = partition.log();
   if (!log.config().is_tiered || !set_.skips_uploaded_records() || followed.has_skipped) return false;
   // Producers may already be waiting for a replica that has caught up.
-  if (followed.has_caught_up || skips_failing_for(set_.reactor().now()) > kSkipTimeout) return false;
+  if (followed.has_caught_up || set_.reactor().now() < skips_paused_until_) return false;
   return log.local_start_offset() == log.log_end_offset() && !log.config().may_be_compacted() &&
          partition.is_out_of_sync_follower();
 }
@@ -582,7 +577,9 @@ void FetcherState::on_restart_ended(const TieredRestart& restart, const base::Re
   followed.needs_restart = false;
   if (restart.skips_uploaded_records) {
     followed.has_skipped = outcome.has_value();
-    skips_failing_since_ = outcome ? std::nullopt : std::optional(now - skips_failing_for(now));
+    const base::MonoTime since = skips_failing_since_.value_or(now);
+    if (!outcome && now - since > kSkipTimeout) skips_paused_until_ = now + kSkipTimeout;
+    skips_failing_since_ = outcome || now < skips_paused_until_ ? std::nullopt : std::optional(since);
   }
   // During a long pause, the leader's local retention could pass the new end of this log again.
   if (outcome) followed.failures = 0;

@@ -156,7 +156,6 @@ class FetcherState {
                     std::int64_t wall_ms);
   // Returns whether an empty replica starts behind the last uploaded segment (KIP-1023).
   bool skips_uploaded_records(const Partition& partition, const Followed& followed) const;
-  base::Duration skips_failing_for(base::MonoTime now) const;
   void schedule_restart(const PartitionKey& key, Followed& followed);
   // Returns false, and schedules a refetch, if the records must not be appended.
   bool check_gaps(Partition& partition, Followed& followed, const LeaderData& data, GapGuard::Time received);
@@ -194,6 +193,7 @@ class FetcherState {
   GapGuard::Time requested_;           // When the last fetch request was created.
   base::MonoTime shortage_check_at_{};
   std::optional<base::MonoTime> skips_failing_since_;
+  base::MonoTime skips_paused_until_;
   // The leader itself did not answer.
   base::MonoTime not_before_{};
   std::uint32_t failures_ = 0;

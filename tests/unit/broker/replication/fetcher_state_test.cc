@@ -441,22 +441,27 @@ TEST_F(FetcherStateTest, AnEmptyTieredReplicaCopiesTheLocalLogIfItCannotSkipTheU
   tiered.is_tiered = true;
   host(2, tiered);
   leave_isr(2);
-  now_ = reactor_.now();
-  ask();
-  respond({records_for(2, 0, 2)});
-  EXPECT_EQ(partition(2).log_end_offset(), Offset(0));
-  const std::vector<TieredRestart> restarts = state_.take_restarts();
-  ASSERT_EQ(restarts.size(), 1U);
-  EXPECT_TRUE(restarts[0].skips_uploaded_records);
-  state_.on_restart_ended(restarts[0], base::fail(base::Errc::kUnavailable, "the bucket is down"), now_);
-  scheduler_.run_for(seconds(61));
-  now_ = reactor_.now();
+  const auto wait = [&](base::Duration time) {
+    scheduler_.run_for(time);
+    now_ = reactor_.now();
+  };
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    wait(seconds(10));
+    ask();
+    respond({records_for(2, 0, 2)});
+    EXPECT_EQ(partition(2).log_end_offset(), Offset(0));
+    const std::vector<TieredRestart> restarts = state_.take_restarts();
+    ASSERT_EQ(restarts.size(), 1U);
+    EXPECT_TRUE(restarts[0].skips_uploaded_records);
+    wait(seconds(121));
+    state_.on_restart_ended(restarts[0], base::fail(base::Errc::kUnavailable, "the bucket hangs"), now_);
+  }
+  wait(seconds(10));
   ask();
   respond({records_for(2, 0, 2)});
   EXPECT_EQ(partition(2).log_end_offset(), Offset(2));
 
-  scheduler_.run_for(seconds(61));
-  now_ = reactor_.now();
+  wait(seconds(61));
   host(3, tiered);
   leave_isr(3);
   ask();

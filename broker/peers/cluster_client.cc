@@ -134,7 +134,8 @@ aio::Task<base::Result<std::vector<std::int64_t>>> ClusterClient::list_offsets(
     if (const auto checked = check_response(kafka::to_wire(query.answer.error)); !checked)
       co_return base::fail(checked.error().context("partition " + partitions[offsets.size()].name()));
     if (query.answer.offset.value() < 0 && timestamp < 0) co_return incomplete_response();
-    offsets.push_back(query.answer.offset.value());
+    offsets.push_back(
+        replication::listed_offset(timestamp, query.answer.timestamp, query.answer.offset.value()));
   }
   co_return offsets;
 }

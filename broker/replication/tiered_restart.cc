@@ -86,7 +86,8 @@ class RestartAttempt {
     asked.timestamp = timestamp;
     using Row = kafka::ListOffsetsResponse::ListOffsetsPartitionResponse;
     CO_TRY_ASSIGN(const Row row, co_await call<Row>(std::move(request)));
-    if (row.offset < 0) co_return base::fail(base::Errc::kCorrupt, "the leader returned no start offset");
+    if (listed_offset(timestamp, row.timestamp, row.offset) < 0)
+      co_return base::fail(base::Errc::kCorrupt, "the leader returned no start offset");
     co_return kafka::Offset(row.offset);
   }
 

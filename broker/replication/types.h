@@ -240,9 +240,15 @@ inline constexpr std::int64_t kEarliestLocalTimestamp = -4;
 inline constexpr std::int64_t kLatestTieredTimestamp = -5;
 inline constexpr std::int64_t kEarliestPendingUploadTimestamp = -6;
 // Kafka does not have this one. It returns an offset from which on compaction has provably removed nothing.
-// It is a time that no record has, so a leader without this query returns -1. For an unknown negative value,
-// Kafka 3.7 and 3.8 would return their first record.
+// A leader without this query takes it for a time. For an unknown negative value, Kafka 3.7 and 3.8 would
+// return their first record.
 inline constexpr std::int64_t kUncompactedTimestamp = 0x7fff'ffff'7065'6e73;
+
+// Returns the offset of a ListOffsets response, or -1 if the leader took kUncompactedTimestamp for a time and
+// found a record, such as one with the largest timestamp.
+constexpr std::int64_t listed_offset(std::int64_t requested, std::int64_t timestamp, std::int64_t offset) {
+  return requested == kUncompactedTimestamp && timestamp != kafka::kNoTimestamp ? -1 : offset;
+}
 
 }  // namespace penstock::replication
 

@@ -157,6 +157,12 @@ TEST_F(TieredPartitionTest, ListOffsetsTellsTheTwoStartsApart) {
   EXPECT_EQ(list(kUncompactedTimestamp).first, Offset(0));
 }
 
+TEST(ListedOffset, ARecordWithTheLargestTimestampDoesNotProveThatNothingWasCompacted) {
+  EXPECT_EQ(listed_offset(kUncompactedTimestamp, INT64_MAX, 0), -1);
+  EXPECT_EQ(listed_offset(kUncompactedTimestamp, OffsetAnswer{}.timestamp, 0), 0);
+  EXPECT_EQ(listed_offset(1000, INT64_MAX, 7), 7);
+}
+
 TEST_F(PartitionTest, AloneTheHighWatermarkFollowsTheLogAtOnce) {
   EXPECT_EQ(append(batch_of(1)).error, ErrorCode::kNotLeaderOrFollower);
   lead();

@@ -35,6 +35,12 @@ WriteOptions quiet(std::string subresource = {}) {
   return options;
 }
 
+bool has_claim_finalizer(const Json& claim) {
+  const Json& finalizers = value_at(claim, "/metadata/finalizers");
+  return finalizers.is_array() &&
+         std::find(finalizers.begin(), finalizers.end(), kClaimFinalizer) != finalizers.end();
+}
+
 void bind_claim(Objects& objects, const Kind& kind, const HostPaths& paths, const Json& claim) {
   const std::string ns = namespace_of(claim);
   const std::string name = name_of(claim);
@@ -44,7 +50,7 @@ void bind_claim(Objects& objects, const Kind& kind, const HostPaths& paths, cons
     return housekeeping_log.warn("Failed to create the directory of PVC {}/{}: {}", ns, name,
                                  failed.message());
   Json changed = claim;
-  changed["metadata"]["finalizers"].push_back(kClaimFinalizer);
+  if (!has_claim_finalizer(claim)) changed["metadata"]["finalizers"].push_back(kClaimFinalizer);
   changed["spec"]["volumeName"] = "local-" + uid_of(claim);
   const auto bound = objects.update(kind, ns, name, std::move(changed), quiet());
   if (!bound) return housekeeping_log.warn("Failed to bind PVC {}/{}: {}", ns, name, bound.error().what());
@@ -81,28 +87,23 @@ void remove_claim_finalizer(Objects& objects, const Kind& kind, const Json& clai
     housekeeping_log.warn("Failed to remove the finalizer of PVC {}/{}: {}", ns, name, done.error().what());
 }
 
-bool is_bound(const Json& claim) {
-  const Json& finalizers = value_at(claim, "/metadata/finalizers");
-  return finalizers.is_array() &&
-         std::find(finalizers.begin(), finalizers.end(), kClaimFinalizer) != finalizers.end();
-}
-
 }  // namespace
 
 void Claims::reconcile() {
   const Kind* kind = objects_.kinds().find_resource(kClaimResource);
   for (const ObjectPtr& claim : objects_.store().list(kClaimResource, "")) {
     const ObjectKey key{kClaimResource, namespace_of(*claim), name_of(*claim)};
-    if (releasing_.contains(key)) continue;
+    if (std::ranges::count(releases_, key, &Release::key) > 0) continue;
     if (is_being_deleted(*claim)) {
-      if (!is_deleting_ && is_bound(*claim) && !is_used(objects_.store(), key.ns, key.name))
-        aio::spawn(gate_, "PVC deletion", release(key, uid_of(*claim)));
-    } else if (!is_bound(*claim)) {
+      if (has_claim_finalizer(*claim) && !is_used(objects_.store(), key.ns, key.name))
+        releases_.push_back({key, uid_of(*claim)});
+    } else if (!has_claim_finalizer(*claim) || text_at(*claim, "/status/phase") != "Bound") {
       bind_claim(objects_, *kind, paths_, *claim);
     } else {
       expand_claim(objects_, *kind, *claim);
     }
   }
+  if (!is_deleting_ && !releases_.empty()) aio::spawn(gate_, "PVC deletion", release_first());
 }
 
 aio::Task<> Claims::stop() {
@@ -110,25 +111,26 @@ aio::Task<> Claims::stop() {
   co_await gate_.close();
 }
 
-aio::Task<> Claims::release(ObjectKey key, std::string uid) {
-  releasing_.insert(key);
+aio::Task<> Claims::release_first() {
+  const ObjectKey key = releases_.front().key;
+  const std::string uid = releases_.front().uid;
   is_deleting_ = true;
   auto remove = [directory = paths_.volume_of(key.ns, key.name)] {
     return base::PosixDisk().remove_all(directory);
   };
   const base::Result<> removed = co_await aio::run_blocking(reactor_, std::move(remove));
-  is_deleting_ = false;
   if (stopping_.is_cancelled()) co_return;
   if (!removed) {
     housekeeping_log.warn("Failed to delete the directory of PVC {}/{}; retrying: {}", key.ns, key.name,
                           removed.error().what());
-    reconcile();
     if (!co_await aio::sleep_for(reactor_, kDeletionRetryDelay, stopping_.token())) co_return;
+    releases_.push_back({key, uid});
   } else if (const ObjectPtr claim = objects_.store().get(key); claim && uid_of(*claim) == uid) {
     // Otherwise the user has removed the finalizer meanwhile, and this is a new PVC.
     remove_claim_finalizer(objects_, *objects_.kinds().find_resource(kClaimResource), *claim);
   }
-  releasing_.erase(key);
+  releases_.pop_front();
+  is_deleting_ = false;
   reconcile();
 }
 

@@ -3,7 +3,7 @@
 // Threads: one reactor.
 #pragma once
 
-#include <set>
+#include <deque>
 #include <string>
 #include <utility>
 
@@ -33,13 +33,18 @@ class Claims {
   aio::Task<> stop();
 
  private:
-  aio::Task<> release(ObjectKey key, std::string uid);
+  struct Release {
+    ObjectKey key;
+    std::string uid;
+  };
+
+  aio::Task<> release_first();
 
   aio::Reactor& reactor_;
   Objects& objects_;
   const HostPaths paths_;
-  std::set<ObjectKey> releasing_;
-  bool is_deleting_ = false;  // One deletion runs at a time, so that the journal has a thread too.
+  std::deque<Release> releases_;  // It has at most one entry for each name, which stays until it succeeds.
+  bool is_deleting_ = false;      // One deletion runs at a time, so that the journal has a thread too.
   aio::CancelSource stopping_;
   aio::Gate gate_;
 };

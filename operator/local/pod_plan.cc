@@ -91,7 +91,7 @@ class Planner {
         return base::fail(Errc::kNotFound,
                           fmt::format("persistentvolumeclaim \"{}\" is being deleted", claim));
       // The directory of an earlier PVC with this name may still be being deleted.
-      if (text_at(*found, "/spec/volumeName").empty() && !has_started(pod_))
+      if (text_at(*found, "/status/phase") != "Bound" && !has_started(pod_))
         return base::fail(Errc::kNotFound, fmt::format("persistentvolumeclaim \"{}\" is not bound", claim));
       directory = paths_.volume_of(ns_, claim);
     } else if (volume.contains("configMap")) {

@@ -123,5 +123,34 @@ TEST_F(ClaimsTest, APodWaitsForTheDeletionEvenIfTheUserRemovesTheFinalizer) {
   EXPECT_TRUE(std::filesystem::exists(paths_.volume_of("default", "data-a-0")));
 }
 
+TEST_F(ClaimsTest, ASavedManifestIsBoundOnlyAfterTheDeletion) {
+  Json saved = *store_.get(kClaim);
+  saved["metadata"].erase("resourceVersion");
+  ASSERT_TRUE(objects_.remove(kind("persistentvolumeclaims"), "default", "data-a-0", {}));
+  claims_.reconcile();
+  objects_.forget(kClaim);
+  ASSERT_TRUE(objects_.create(kind("persistentvolumeclaims"), "default", saved, {}));
+  claims_.reconcile();
+  EXPECT_FALSE(plan());
+  scheduler_.run_for(base::seconds(1));
+  EXPECT_TRUE(plan());
+  EXPECT_EQ(value_at(*store_.get(kClaim), "/metadata/finalizers").size(), 1U);
+}
+
+TEST_F(ClaimsTest, FilesAreDeletedIfTheFinalizerIsRemovedWhileAnotherDeletionRuns) {
+  ASSERT_TRUE(
+      objects_.create(kind("persistentvolumeclaims"), "default",
+                      {{"metadata", {{"name", "b"}}}, {"spec", value_at(*store_.get(kClaim), "/spec")}}, {}));
+  pass();
+  std::ofstream(record()) << "x";
+  for (const char* name : {"b", "data-a-0"}) {
+    ASSERT_TRUE(objects_.remove(kind("persistentvolumeclaims"), "default", name, {}));
+    claims_.reconcile();
+  }
+  objects_.forget(kClaim);
+  scheduler_.run_for(base::seconds(1));
+  EXPECT_FALSE(std::filesystem::exists(record()));
+}
+
 }  // namespace
 }  // namespace penstock::local::housekeeping_test

@@ -19,7 +19,7 @@ constexpr std::size_t kGrowthFactor = 4;
 // These are SOCK_SNDBUF_LOCK and SOCK_RCVBUF_LOCK of <linux/socket.h>.
 constexpr int kSendBufferLock = 1;
 constexpr int kReceiveBufferLock = 2;
-// This is the usual net.core.wmem_max. The kernel doubles it, which allows 4 GB/s at that round trip time.
+// This is the usual net.core.wmem_max. Doubled by the kernel, it allows up to 4 GB/s at that round trip time.
 constexpr std::size_t kNearSendBytes = 208 << 10;
 constexpr std::uint32_t kNearRoundTripUsMax = 100;
 constexpr std::size_t kUnsentBytesMin = 16 << 10;
@@ -100,7 +100,8 @@ void SocketBufferShare::limit_unsent_bytes(std::size_t share) {
 // for each packet. Those timers can cost as much CPU time as the transfer.
 void SocketBufferShare::avoid_pacing() {
   const bool is_near = is_near_under_bbr(descriptor_);
-  if (is_near && !is_frozen_) set_option(SOL_SOCKET, SO_SNDBUF, kNearSendBytes);
+  // Without SO_BUF_LOCK, which Linux has since 5.14, the buffer could never grow again.
+  if (is_near && !is_frozen_ && option(SO_BUF_LOCK)) set_option(SOL_SOCKET, SO_SNDBUF, kNearSendBytes);
   set_frozen(is_near);
 }
 

@@ -39,7 +39,7 @@ aio::Task<base::Result<>> reconcile_pin(BackupContext& context, SeenBackup& back
 }
 
 bool needs_backup_reconcile(const Json& backup, const resources::BackupStatus& status) {
-  const bool is_held = has_finalizer(backup, kBackupFinalizer);
+  const bool is_held = kube::has_finalizer(backup, kBackupFinalizer);
   if (kube::is_being_deleted(backup)) return is_held;
   return resources::is_unfinished(status.state) || needs_pin_change(backup, status) ||
          is_held != resources::parse_backup_spec(backup).deletes_backup ||

@@ -46,14 +46,14 @@ class ConnectorPass {
         status_(resources::parse_connector_status(resource)) {}
 
   aio::Task<base::Result<PassOutcome>> run() {
-    if (meta_.is_deleting && !has_finalizer(*resource_, kConnectorFinalizer)) co_return PassOutcome{};
+    if (meta_.is_deleting && !kube::has_finalizer(*resource_, kConnectorFinalizer)) co_return PassOutcome{};
     Json reported = kube::object_at(*resource_, "/status");
     if (status_.observed_generation != meta_.generation) {
       status_.rejection.reset();
       status_.restarts = {};
     }
     base::Result<Verdict> verdict = co_await (meta_.is_deleting ? remove() : apply());
-    if (meta_.is_deleting && !has_finalizer(*resource_, kConnectorFinalizer)) co_return PassOutcome{};
+    if (meta_.is_deleting && !kube::has_finalizer(*resource_, kConnectorFinalizer)) co_return PassOutcome{};
     if (!verdict) co_return base::fail(verdict.error());
     if (meta_.is_deleting) {
       verdict->is_stalled =

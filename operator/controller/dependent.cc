@@ -1,7 +1,5 @@
 #include "operator/controller/dependent.h"
 
-#include <algorithm>
-
 #include <nlohmann/json.hpp>
 
 #include "operator/kube/object/rfc3339.h"
@@ -28,14 +26,9 @@ aio::Task<Result<>> patch_as_seen(Deps& deps, kube::Kind kind, Seen& object, Jso
 
 }  // namespace
 
-bool has_finalizer(const Json& object, const char* finalizer) {
-  const Json& finalizers = kube::list_at(object, "/metadata/finalizers");
-  return std::find(finalizers.begin(), finalizers.end(), finalizer) != finalizers.end();
-}
-
 aio::Task<Result<>> set_finalizer(Deps& deps, kube::Kind kind, Seen& object, const char* finalizer,
                                   bool is_needed) {
-  if (has_finalizer(*object, finalizer) == is_needed) co_return Result<>();
+  if (kube::has_finalizer(*object, finalizer) == is_needed) co_return Result<>();
   Json patch;
   Json& finalizers = patch["metadata"]["finalizers"] = Json::array();
   for (const Json& one : kube::list_at(*object, "/metadata/finalizers"))

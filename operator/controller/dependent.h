@@ -16,7 +16,6 @@ namespace penstock::reconcile {
 // A resource as we saw it, with our writes to it since.
 using Seen = std::shared_ptr<const Json>;
 
-bool has_finalizer(const Json& object, const char* finalizer);
 // Unless it is so, or the resource is gone. ERRORS: kConflict when somebody has changed it since.
 aio::Task<base::Result<>> set_finalizer(Deps& deps, kube::Kind kind, Seen& object, const char* finalizer,
                                         bool is_needed);

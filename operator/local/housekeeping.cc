@@ -35,12 +35,6 @@ WriteOptions quiet(std::string subresource = {}) {
   return options;
 }
 
-bool has_claim_finalizer(const Json& claim) {
-  const Json& finalizers = value_at(claim, "/metadata/finalizers");
-  return finalizers.is_array() &&
-         std::find(finalizers.begin(), finalizers.end(), kClaimFinalizer) != finalizers.end();
-}
-
 void bind_claim(Objects& objects, const Kind& kind, const HostPaths& paths, const Json& claim) {
   const std::string ns = namespace_of(claim);
   const std::string name = name_of(claim);
@@ -50,7 +44,8 @@ void bind_claim(Objects& objects, const Kind& kind, const HostPaths& paths, cons
     return housekeeping_log.warn("Failed to create the directory of PVC {}/{}: {}", ns, name,
                                  failed.message());
   Json changed = claim;
-  if (!has_claim_finalizer(claim)) changed["metadata"]["finalizers"].push_back(kClaimFinalizer);
+  if (!kube::has_finalizer(claim, kClaimFinalizer))
+    changed["metadata"]["finalizers"].push_back(kClaimFinalizer);
   changed["spec"]["volumeName"] = "local-" + uid_of(claim);
   const auto bound = objects.update(kind, ns, name, std::move(changed), quiet());
   if (!bound) return housekeeping_log.warn("Failed to bind PVC {}/{}: {}", ns, name, bound.error().what());
@@ -95,9 +90,9 @@ void Claims::reconcile() {
     const ObjectKey key{kClaimResource, namespace_of(*claim), name_of(*claim)};
     if (std::ranges::count(releases_, key, &Release::key) > 0) continue;
     if (is_being_deleted(*claim)) {
-      if (has_claim_finalizer(*claim) && !is_used(objects_.store(), key.ns, key.name))
+      if (kube::has_finalizer(*claim, kClaimFinalizer) && !is_used(objects_.store(), key.ns, key.name))
         releases_.push_back({key, uid_of(*claim)});
-    } else if (!has_claim_finalizer(*claim) || text_at(*claim, "/status/phase") != "Bound") {
+    } else if (!kube::has_finalizer(*claim, kClaimFinalizer) || text_at(*claim, "/status/phase") != "Bound") {
       bind_claim(objects_, *kind, paths_, *claim);
     } else {
       expand_claim(objects_, *kind, *claim);

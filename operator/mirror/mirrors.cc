@@ -35,7 +35,7 @@ class MirrorPass {
 
   aio::Task<base::Result<PassOutcome>> run() {
     const bool is_deleted = kube::is_being_deleted(*resource_);
-    if (is_deleted && !has_finalizer(*resource_, kMirrorFinalizer)) co_return PassOutcome{};
+    if (is_deleted && !kube::has_finalizer(*resource_, kMirrorFinalizer)) co_return PassOutcome{};
     const StepOutcome reached = reach(deps_, cluster_, admin_);
     if (is_deleted && (admin_ || reached.findings.front().reason == "ClusterNotFound")) {
       if (admin_) CO_TRY(co_await delete_definition());

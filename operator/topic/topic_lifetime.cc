@@ -138,7 +138,7 @@ Configs taken_over(const TopicContext& context, Configs former) {
 
 }  // namespace
 
-bool is_held(const Json& object) { return has_finalizer(object, resources::kTopicFinalizer); }
+bool is_held(const Json& object) { return kube::has_finalizer(object, resources::kTopicFinalizer); }
 
 StepResult delete_topic(TopicContext& context) {
   context.topic.meta = kube::read_meta(*context.object);

@@ -42,7 +42,7 @@ std::string holder_of(const UserContext& context) {
     const std::string key = kube::object_key(other);
     const bool is_first =
         has_principal(*context.object) ? age_of(other) < age_of(*context.object) : key != own;
-    const bool keeps_principal = has_finalizer(other, resources::kUserFinalizer) ||
+    const bool keeps_principal = kube::has_finalizer(other, resources::kUserFinalizer) ||
                                  (!may_have_finalizer(context.deps, other) && !kube::is_being_deleted(other));
     if (is_first && has_principal(other) && keeps_principal) holder = key;
     return !holder.empty();
@@ -90,7 +90,7 @@ bool may_have_finalizer(const Deps& deps, const Json& user) {
 // The finalizer is from an earlier release, from an operator in another namespace, or from a backup.
 StepResult replace_finalizer_by_grant(UserContext& context) {
   if (may_have_finalizer(context.deps, *context.object) ||
-      !has_finalizer(*context.object, resources::kUserFinalizer))
+      !kube::has_finalizer(*context.object, resources::kUserFinalizer))
     co_return StepOutcome::go_on();
   if (is_in_kafka(context)) CO_TRY(co_await record_grant(context));
   CO_TRY(co_await set_user_held(context, false));
@@ -100,7 +100,7 @@ StepResult replace_finalizer_by_grant(UserContext& context) {
 // Unlike a topic it waits for brokers: a password must not outlive its resource unnoticed.
 StepResult delete_user(UserContext& context) {
   if (!kube::is_being_deleted(*context.object)) co_return StepOutcome::go_on();
-  if (has_finalizer(*context.object, resources::kUserFinalizer) && is_in_kafka(context)) {
+  if (kube::has_finalizer(*context.object, resources::kUserFinalizer) && is_in_kafka(context)) {
     if (auto why = reach(context.deps, context.cluster_ref, context.admin); why.is_last) co_return why;
     if (const auto done = co_await revoke(context); !done) co_return after_asking(context, done);
   }

@@ -1,5 +1,6 @@
 #include "operator/kube/object/object.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 
@@ -113,6 +114,11 @@ std::string annotation_of(const Json& object, const std::string& annotation) {
 
 bool is_being_deleted(const Json& object) {
   return value_at(object, "/metadata/deletionTimestamp").is_string();
+}
+
+bool has_finalizer(const Json& object, const char* finalizer) {
+  const Json& finalizers = list_at(object, "/metadata/finalizers");
+  return std::find(finalizers.begin(), finalizers.end(), finalizer) != finalizers.end();
 }
 
 ObjectMeta read_meta(const Json& object) {

@@ -45,6 +45,7 @@ std::string uid_of(const Json& object);
 std::string label_of(const Json& object, const std::string& label);
 std::string annotation_of(const Json& object, const std::string& annotation);
 bool is_being_deleted(const Json& object);
+bool has_finalizer(const Json& object, const char* finalizer);
 
 struct ObjectMeta {
   std::string name;

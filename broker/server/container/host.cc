@@ -21,19 +21,23 @@ namespace penstock::server::env {
 namespace {
 
 constexpr std::size_t kHostFileBytesMax = 16 << 20;
+constexpr std::string_view kDataRemedy =
+    "Make it writable for this user, or set log.dirs to another directory.";
+
+bool is_denied(const std::string& path, int mode) {
+  return ::access(path.c_str(), mode) != 0 && errno == EACCES;
+}
 
 // Kafka's images run as other users than this one, so their volumes are often not accessible.
-base::Error access_error(std::string path) {
+// `remedy` is the advice for a path that belongs to root or to this user.
+base::Error access_error(std::string path, std::string_view remedy) {
   struct stat status{};
   while (::stat(path.c_str(), &status) != 0 && path.rfind('/') != 0 && path.contains('/'))
     path.resize(path.rfind('/'));
   const std::string problem = fmt::format("User {} has no permission to use {}, which belongs to {}:{}.",
                                           ::geteuid(), path, status.st_uid, status.st_gid);
-  if (status.st_uid == 0 || status.st_uid == ::geteuid()) {
-    return {base::Errc::kPermissionDenied,
-            fmt::format("{} Make it writable for user {}, or set log.dirs to another directory.", problem,
-                        ::geteuid())};
-  }
+  if (status.st_uid == 0 || status.st_uid == ::geteuid())
+    return {base::Errc::kPermissionDenied, fmt::format("{} {}", problem, remedy)};
   return {base::Errc::kPermissionDenied,
           fmt::format("{0} Run the container as that user: `user: \"{1}:{2}\"` in Compose, `--user {1}:{2}` "
                       "with docker run, or `runAsUser: {1}` in Kubernetes.",
@@ -44,6 +48,7 @@ base::Error access_error(std::string path) {
 base::Result<std::string> read_host_file(const std::string& path) {
   base::PosixDisk disk;
   if (!disk.exists(path)) return base::fail(base::Errc::kNotFound, fmt::format("{} does not exist", path));
+  if (is_denied(path, R_OK)) return base::fail(access_error(path, "Make it readable for this user."));
   TRY_ASSIGN(const auto file, disk.open(path, base::OpenMode::kRead));
   std::string content;
   std::array<std::uint8_t, 4096> buffer{};
@@ -59,7 +64,7 @@ base::Result<std::string> read_host_file(const std::string& path) {
 base::Result<std::vector<std::string>> list_host_directory(const std::string& path) {
   base::PosixDisk disk;
   if (!disk.exists(path)) return base::fail(base::Errc::kNotFound, fmt::format("{} does not exist", path));
-  if (::access(path.c_str(), R_OK) != 0 && errno == EACCES) return base::fail(access_error(path));
+  if (is_denied(path, R_OK)) return base::fail(access_error(path, kDataRemedy));
   TRY_ASSIGN(const auto entries, disk.list(path));
   std::vector<std::string> names;
   for (const base::DirectoryEntry& entry : entries) names.push_back(entry.name);
@@ -149,15 +154,12 @@ Host this_host() {
 }
 
 base::Result<> check_writable(const std::string& directory) {
-  const auto is_denied = [](const std::string& path) {
-    return ::access(path.c_str(), W_OK) != 0 && errno == EACCES;
-  };
   std::string existing = directory;
   while (::access(existing.c_str(), F_OK) != 0 && errno == ENOENT && existing.contains('/'))
     existing.resize(std::max<std::size_t>(existing.rfind('/'), 1));
   // A directory that everybody may write to can still hold the files of another user.
   for (const std::string& path : {existing, directory + "/.lock", directory + "/__cluster_metadata-0"}) {
-    if (is_denied(path)) return base::fail(access_error(path));
+    if (is_denied(path, W_OK)) return base::fail(access_error(path, kDataRemedy));
   }
   return {};
 }

@@ -6,6 +6,7 @@ Only addresses and the data directory are adapted. tests/packages runs the same 
 import os
 import pathlib
 import re
+import shutil
 import socket
 import subprocess
 import sys
@@ -16,6 +17,7 @@ import urllib.request
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 from compose_files import RECORDS, Client, read_services, sasl
 from isolation import use_default_ports
+from other_user import OTHER_USER
 from penstock import BIN, run, wait_until
 from ports import free_port
 from zookeeper_mode import INHERITED
@@ -204,6 +206,24 @@ class EnvironmentTest(unittest.TestCase):
         self.assertEqual(project.processes[0].wait(60), 1)
         self.assertIn("config log.retention.hours", project.log())
         self.assertFalse((project.directory / "broker").exists())
+
+    def test_the_volume_of_another_user_is_refused_with_the_name_of_its_owner(self):
+        if os.geteuid() != 0:
+            self.skipTest("acting as another user needs root")
+        project = self.serve("apache-single", 1)
+        project.kill()
+        run(["chown", "-R", "1000:1001", project.directory])
+        # The other user may not be able to reach the build directory.
+        program = shutil.copy(COMMAND[0], project.directory)
+        volume = project.directory / "broker"
+        for directory_mode, file_mode in (0o700, 0o600), (0o777, 0o600), (0o777, 0o644):
+            with self.subTest(directory_mode=oct(directory_mode), file_mode=oct(file_mode)):
+                for path, mode in (project.directory, 0o755), (volume, directory_mode), (volume / "meta.properties", file_mode):
+                    path.chmod(mode)
+                refused = subprocess.run([program, *COMMAND[1:]], env=project.environment("broker"), user=OTHER_USER, group=OTHER_USER,
+                                         extra_groups=[], capture_output=True, text=True, timeout=60)
+                self.assertEqual(refused.returncode, 1)
+                self.assertIn('`user: "1000:1001"`', refused.stderr)
 
     def test_a_node_starts_although_the_default_admin_port_is_taken(self):
         project = self.project("apache-single")

@@ -13,6 +13,7 @@ from ports import free_port
 # The .deb and the dev container use Debian 12, and the Dockerfile uses Debian 13.
 DEBIAN_12, DEBIAN_13 = "bookworm", "trixie"
 PREBUILT = "packaging/prebuilt"
+LOCAL_AUTHORITIES = "/usr/local/share/ca-certificates"
 
 
 def base_name(release):
@@ -27,6 +28,9 @@ def base_archive(release):
         mirror = os.environ.get("DEBIAN_MIRROR", "http://deb.debian.org/debian")
         with tempfile.TemporaryDirectory(prefix="penstock-debian-") as work:
             run(["debootstrap", "--variant=minbase", release, f"{work}/root", mirror], timeout=1200)
+            # The build downloads CMake over HTTPS, and this host may reach PyPI through a proxy with a certificate authority of its own.
+            if os.path.isdir(LOCAL_AUTHORITIES):
+                shutil.copytree(LOCAL_AUTHORITIES, f"{work}/root{LOCAL_AUTHORITIES}", dirs_exist_ok=True)
             run(["tar", "-C", f"{work}/root", "-cf", f"{archive}.part", "."], timeout=300)
         os.rename(f"{archive}.part", archive)
     return archive

@@ -19,7 +19,7 @@ from production import ProductionTest, diagnostics
 # isort: split
 from applications import EXAMPLES, build, consumed_own_order
 
-RUNTIME_PATHS = ("/usr", "/etc/alternatives", *glob.glob("/etc/java-*"), sys.base_prefix)
+RUNTIME_PATHS = ("/usr", "/etc/alternatives", *glob.glob("/etc/java-*"), str(pathlib.Path(sys.base_prefix).resolve()))
 
 
 class ApplicationsTest(ProductionTest):

@@ -10,6 +10,7 @@ import glob
 import json
 import os
 import pathlib
+import shutil
 import ssl
 import subprocess
 import tempfile
@@ -28,8 +29,11 @@ import verifiable  # noqa: E402
 HAS_JAVA = (penstock.KAFKA_LIBS / ".complete").exists()
 RECORDS_PER_SECOND = 200
 ADMIN_PORT = 9644
+# The pod must run the JDK that compiled the tests' classes, which need not be the system's default.
+JAVA = pathlib.Path(shutil.which("java") or "/usr/bin/java").resolve()
 # What a JVM of this machine reads; mounted where it is here.
-JAVA_PATHS = ["/usr", "/etc/alternatives", *glob.glob("/etc/java-*"), str(penstock.KAFKA_LIBS), str(ROOT / "tests/support")]
+JAVA_PATHS = ["/usr", "/etc/alternatives", *glob.glob("/etc/java-*"), str(JAVA.parents[1]), str(penstock.KAFKA_LIBS),
+              str(ROOT / "tests/support")]
 # Links of this machine into /usr, which the image does not have.
 JAVA_LINKS = {"/lib": "/usr/lib", "/lib64": "/usr/lib64"}
 
@@ -55,7 +59,7 @@ def client_pod(*directories, secret=None):
             "terminationGracePeriodSeconds": 0,
             "containers": [{
                 "name": "client", "image": "localhost/node-helper:1", "imagePullPolicy": "IfNotPresent",
-                "env": [{"name": "PATH", "value": "/usr/bin:/bin"}],
+                "env": [{"name": "PATH", "value": f"{JAVA.parent}:/usr/bin:/bin"}],
                 "volumeMounts": [{"name": f"v{i}", "mountPath": path, "readOnly": True} for i, path in enumerate(volumes)]}],
             "volumes": [{"name": f"v{i}", **volume} for i, volume in enumerate(volumes.values())]}})
 

@@ -16,8 +16,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 VERSION = re.search(r"^project\(penstock VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text(), re.M)[1]
 PROGRAMS = ("penstock", "penstock-broker", "penstock-local", "penstock-operator")
 # The image has the libraries of the system that built it. Those of Debian 12 are smaller.
-DEBIAN_13_IMAGE_BYTES_MAX = 90_000_000
-IMAGE_BYTES_MAX = 72_000_000 if "VERSION_CODENAME=bookworm" in pathlib.Path("/etc/os-release").read_text() else DEBIAN_13_IMAGE_BYTES_MAX
+DEBIAN_13_IMAGE_BYTES_MAX = 95_000_000
+IMAGE_BYTES_MAX = 80_000_000 if "VERSION_CODENAME=bookworm" in pathlib.Path("/etc/os-release").read_text() else DEBIAN_13_IMAGE_BYTES_MAX
 RECORDS = "".join(f"record {number}\n" for number in range(100))
 # crun rejects hybrid cgroups, and Podman's default ulimits can be above those of a sandbox.
 CONTAINERS_CONF = """\

@@ -159,7 +159,9 @@ class WithOperator(LocalClusterTest):
         wait_until(write_and_check, 450, "balancing stalls", interval=8)
         self.prometheus.wait_firing("PenstockBalancingStalled", {"cluster": "demo"})
         scale_up("50Mi")
-        self.prometheus.wait_quiet()
+        # The writes above would fill the test's small disk within an hour, and the forecast remembers their rate.
+        self.prometheus.wait(lambda: {alert["labels"]["alertname"] for alert in self.prometheus.alerts(None)} <= {"PenstockDiskFilling"},
+                             lambda: f"the other alerts end: {self.prometheus.alerts(None)}")
 
 
 class Causes(unittest.TestCase):

@@ -160,8 +160,8 @@ class WithOperator(LocalClusterTest):
         self.prometheus.wait_firing("PenstockBalancingStalled", {"cluster": "demo"})
         scale_up("50Mi")
         # The writes above would fill the test's small disk within an hour, and the forecast remembers their rate.
-        self.prometheus.wait(lambda: {alert["labels"]["alertname"] for alert in self.prometheus.alerts(None)} <= {"PenstockDiskFilling"},
-                             lambda: f"the other alerts end: {self.prometheus.alerts(None)}")
+        self.prometheus.wait(lambda: {alert["labels"]["alertname"] for alert in self.prometheus.alerts()} <= {"PenstockDiskFilling"},
+                             lambda: f"the other alerts end: {self.prometheus.alerts()}")
 
 
 class Causes(unittest.TestCase):

@@ -53,7 +53,7 @@ class ReleaseTest(unittest.TestCase):
         self.assertEqual(listed, actual)
 
     def test_image_is_within_its_size_limit(self):
-        # The quickstart's programs are up to 30 MB larger than those of the packages.
+        # The quickstart's programs are larger than those of the packages.
         allowance = 30_000_000 if (self.out / "UNOPTIMIZED").exists() else 0
         self.assertLess(self.artifact("*-image-*.tar").stat().st_size, IMAGE_BYTES_MAX + allowance)
 

@@ -4,12 +4,13 @@
     cmake --preset package -DPENSTOCK_TESTS=ON
     ninja -C build/package benchmarks
     sudo tests/bench/run.py                                   Measure everything on the page, and write it.
+    sudo tests/bench/run.py --rows headlines --write          Measure and write only the headlines and their sections.
     sudo tests/bench/run.py --rows all                        Also run the other benchmarks, which need every target built.
     tests/bench/run.py --quick --rows small --previous DIR    Compare two builds on one row.
 
-Results are saved after each row, and the same command resumes an interrupted run. The page is written only when every row
-has been measured on Penstock, both configurations of Kafka and the floor with at least the default settings.
-It never shows an earlier build.
+Results are saved after each row, and the same command resumes an interrupted run. The page takes only rows that have been
+measured on Penstock, both configurations of Kafka and the floor with at least the default settings. It never shows an
+earlier build. The headlines and their sections are written together, and every other section names its own machine.
 The clients come from PENSTOCK_BIN, and Kafka's jars from PENSTOCK_KAFKA_LIBS.
 """
 import argparse
@@ -26,7 +27,7 @@ from collections.abc import Sequence
 from suite import ROOT, BenchError, machine, page, report
 from suite.results import Results
 from suite.rows import MEMORY, ROW_BY_NAME, ROWS, Kind
-from suite.scripts import PAGE_SCRIPTS, ROOT_SCRIPTS, SCRIPTS, run_script
+from suite.scripts import HEADLINE_SCRIPTS, PAGE_SCRIPTS, ROOT_SCRIPTS, SCRIPTS, run_script
 from suite.session import QUIET_TIMEOUT_SECONDS, Session, progress
 from suite.systems import BENCH_PROGRAMS, FLOOR, KAFKA, KAFKA_JVMS, PAGE_SYSTEMS, PENSTOCK, PREVIOUS, SYSTEMS, release_programs
 from suite.workload import Workload
@@ -34,7 +35,8 @@ from suite.workload import Workload
 import penstock  # isort: skip  The suite package puts it on the path.
 
 LOAD_ROWS = [*ROW_BY_NAME, MEMORY]
-ROW_GROUPS = {"page": [*LOAD_ROWS, *PAGE_SCRIPTS], "load": LOAD_ROWS, "scripts": [*SCRIPTS], "all": [*LOAD_ROWS, *SCRIPTS]}
+ROW_GROUPS = {"page": [*LOAD_ROWS, *PAGE_SCRIPTS], "headlines": [*LOAD_ROWS, *HEADLINE_SCRIPTS], "load": LOAD_ROWS,
+              "scripts": [*SCRIPTS], "all": [*LOAD_ROWS, *SCRIPTS]}
 # These defaults are also the least that the page accepts.
 DEFAULTS = {"pairs": 5, "seconds": 3, "warmup_window": 15, "warmup_max": 900}
 LAST_RELEASE = (ROOT / "tests/fixtures/releases.txt").read_text().split()[-1]
@@ -44,7 +46,7 @@ FREE_GB_PER_WINDOW_SECOND = 2
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
-    add("--rows", help="Comma-separated rows, or page (the default), load (the default with --quick), scripts or all: "
+    add("--rows", help="Comma-separated rows, or page (the default), headlines, load (the default with --quick), scripts or all: "
                        f"{', '.join(ROW_GROUPS['all'])}.")
     add("--systems", help=f"Comma-separated systems (default {','.join(PAGE_SYSTEMS)}, and {PREVIOUS} with --previous).")
     add("--penstock", type=pathlib.Path, default=penstock.BIN, metavar="DIR", help="The build to measure (default PENSTOCK_BIN).")
@@ -55,6 +57,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--warmup-max", type=float, metavar="SECONDS", help="Longest warm-up of Kafka for one row (default 900).")
     add("--directory", type=pathlib.Path, default=ROOT / "build/bench", help="Holds the data and the results (default build/bench).")
     add("--again", action="store_true", help="Measure the selected rows even if they have saved results.")
+    add("--write", action="store_true", help="Write the sections that are complete, even if the page has others.")
     add("--quick", action="store_true", help="Accept a busy machine and save nothing. The default is 3 pairs of penstock,previous.")
     add("--client-args", default="", metavar="ARGS", help="With --quick: more arguments for bench-load or the perf tool.")
     add("--wrap", default="", metavar="COMMAND",
@@ -175,10 +178,12 @@ def run(options: argparse.Namespace) -> None:
     failed_scripts = run_scripts(options, results)
     sections = report.sections(results) | report.script_sections(results)
     print("\n\n".join(text for name, text in sections.items() if not (options.quick and name == "conditions")))
-    is_complete = all(is_measured(results, name, PAGE_SYSTEMS) for name in LOAD_ROWS) and set(PAGE_SCRIPTS) <= set(results.scripts)
-    if is_full_strength and is_complete:
-        page.write_manual(ROOT, results.only(PAGE_SYSTEMS), options.directory)
-        progress(f"wrote {', '.join(page.SECTIONS_BY_PAGE)}")
+    has_headlines = all(is_measured(results, name, PAGE_SYSTEMS) for name in LOAD_ROWS) and set(HEADLINE_SCRIPTS) <= set(results.scripts)
+    if is_full_strength and (options.write or has_headlines and set(PAGE_SCRIPTS) <= set(results.scripts)):
+        if has_headlines:
+            page.write_headlines(ROOT, results.only(PAGE_SYSTEMS), options.directory)
+        written = (["the headlines"] if has_headlines else []) + page.write_other_sections(ROOT, results)
+        progress(f"wrote these sections of the manual: {', '.join(written) or 'none, because none is complete'}")
     elif not options.quick:
         progress(f"wrote {options.directory / 'report.md'}; the page needs every row and system, with at least the default settings")
     if failed_scripts:

@@ -117,9 +117,12 @@ def describe(directory: pathlib.Path) -> str:
 
 
 def describe_host(directory: pathlib.Path) -> str:
-    models = re.findall(r"model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text()) or [platform.machine()]
+    cpu_info = pathlib.Path("/proc/cpuinfo").read_text()
+    models = re.findall(r"model name\s*: (.*)", cpu_info) or [platform.machine()]
+    # A hypervisor can report the same name for processors of different generations.
+    family = "".join(f" (family {number})" for number in re.findall(r"cpu family\s*: (.*)", cpu_info)[:1])
     memory_gib = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / 2**30
     file_system = subprocess.check_output(["df", "--output=fstype", directory], text=True).split()[-1]
     kernel = ".".join(platform.release().split(".")[:2])
     congestion = pathlib.Path("/proc/sys/net/ipv4/tcp_congestion_control").read_text().strip()
-    return f"{models[0]}, {CORES} cores, {memory_gib:.0f} GiB of memory, Linux {kernel}, {file_system}, TCP {congestion}"
+    return f"{models[0]}{family}, {CORES} cores, {memory_gib:.0f} GiB of memory, Linux {kernel}, {file_system}, TCP {congestion}"

@@ -1,4 +1,5 @@
 """Writes sections into a Markdown page, each between the lines `<!-- bench: NAME -->` and `<!-- /bench -->`."""
+import dataclasses
 import pathlib
 import re
 import shutil
@@ -7,7 +8,7 @@ from collections.abc import Iterable
 from . import BenchError, report
 from .plots import plots
 from .results import Results
-from .scripts import PAGE_SCRIPTS
+from .scripts import HEADLINE_SCRIPTS, PAGE_SCRIPTS
 from .summary import summary_section
 
 TIMELINE_FILE = "benchmark-timeline.svg"
@@ -16,7 +17,7 @@ PAGE = "docs/benchmarks.md"
 TOOL_SECTIONS = ("decoding", "encoding", "commands", "planner")
 SCRIPT_SECTIONS = dict.fromkeys(map(report.section_name, PAGE_SCRIPTS))
 SECTIONS_BY_PAGE = {PAGE: ("summary", *LOAD_SECTIONS, *(name for name in SCRIPT_SECTIONS if name not in TOOL_SECTIONS)),
-                    "docs/internals/tool-benchmarks.md": ("machine", *TOOL_SECTIONS),
+                    "docs/internals/tool-benchmarks.md": TOOL_SECTIONS,
                     "docs/benchmark-methods.md": ("conditions",), "README.md": ("summary",)}
 END = "<!-- /bench -->"
 # A section that lacks its end marker must not reach into the next one.
@@ -54,14 +55,26 @@ def check_manual(checkout: pathlib.Path) -> None:
         check_markers(checkout / name, sections)
 
 
-def write_manual(checkout: pathlib.Path, results: Results, directory: pathlib.Path) -> None:
-    """Replaces every figure of the manual. The results must be complete, and `directory` must have their timeline."""
+def write_headlines(checkout: pathlib.Path, results: Results, directory: pathlib.Path) -> None:
+    """Replaces the headlines and their sections. Their results must be complete, and `directory` must have the timeline."""
     check_manual(checkout)
-    sections = write(checkout / PAGE, results)
-    sections["summary"] = summary_section(results)
+    results = dataclasses.replace(results, scripts={name: results.scripts[name] for name in HEADLINE_SCRIPTS})
+    summary = summary_section(results)
+    sections = write(checkout / PAGE, results) | {"summary": summary}
     shutil.copy(directory / TIMELINE_FILE, checkout / "docs/images" / TIMELINE_FILE)
     for name in SECTIONS_BY_PAGE:
         write_sections(checkout / name, sections)
+
+
+def write_other_sections(checkout: pathlib.Path, results: Results) -> list[str]:
+    """Replaces each other section whose scripts have all run, and returns their names. Each section names its own machine."""
+    check_manual(checkout)
+    skipped = {report.section_name(name) for name in PAGE_SCRIPTS if name in HEADLINE_SCRIPTS or name not in results.scripts}
+    sections = {name: f"{text}\n\n{report.machine_section(results)}" for name, text in report.script_sections(results).items()
+                if name in SCRIPT_SECTIONS and name not in skipped}
+    for name in SECTIONS_BY_PAGE:
+        write_sections(checkout / name, sections)
+    return list(sections)
 
 
 def write_report(path: pathlib.Path, results: Results) -> None:

@@ -161,9 +161,13 @@ def script_sections(results: Results) -> dict[str, str]:
             for name in map(section_name, results.scripts)}
 
 
+def machine_section(results: Results) -> str:
+    return f"Measured on {results.machine}."
+
+
 def sections(results: Results) -> dict[str, str]:
     """Returns the text of each section that has results, by the name in its marker."""
-    found = {"machine": f"Measured on {results.machine}."}
+    found = {"machine": machine_section(results)}
     if measured_rows(results):
         found |= {"load": load_section(results), "conditions": conditions_section(results)}
     if MEMORY in results.rows:

@@ -37,6 +37,8 @@ PAGE_SCRIPTS = {
     "commands": "tests/bench/commands.py",
     "planner": "bench-planner skewed",
 }
+# The headline table takes figures from these scripts.
+HEADLINE_SCRIPTS = ("bulk-work", "failover", "failover-kafka", "first-record", "kafka-defaults")
 ROOT_SCRIPTS = ("bulk-work", "overload", "outages", "outages-kafka", "distance", "default-clients")
 SCRIPTS = PAGE_SCRIPTS | {
     "compaction": "tests/bench/cleaner.py --pairs 5",

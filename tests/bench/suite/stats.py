@@ -8,6 +8,7 @@ from collections.abc import Sequence
 T_QUANTILES = (12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228)
 SETTLED_CHANGE = 0.05
 SETTLED_COMPILER_SHARE = 0.05
+IDLE_COMPILER_SHARE = 0.01
 
 
 def number(value: float) -> str:
@@ -58,8 +59,12 @@ def has_settled(costs: Sequence[float], compiler_share: float) -> bool:
     """Judges the CPU costs of consecutive windows, and the JIT compiler's share of the last one.
 
     The cost alone is not enough: while the compiler has a backlog, it can stay level at several times its final value.
+    Once the compiler is idle, a rising cost is the machine's noise, which a longer warm-up does not remove.
     """
-    return len(costs) >= 2 and abs(costs[-1] / costs[-2] - 1) < SETTLED_CHANGE and compiler_share < SETTLED_COMPILER_SHARE
+    if len(costs) < 2 or compiler_share >= SETTLED_COMPILER_SHARE:
+        return False
+    change = costs[-1] / costs[-2] - 1
+    return change > -SETTLED_CHANGE and (change < SETTLED_CHANGE or compiler_share < IDLE_COMPILER_SHARE)
 
 
 def interleaved(systems: Sequence[str], pairs: int) -> list[str]:

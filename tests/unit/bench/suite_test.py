@@ -53,7 +53,8 @@ class StatsTest(unittest.TestCase):
 
     def test_kafka_settles_when_its_cost_is_level_and_its_compiler_is_idle(self):
         self.assertTrue(stats.has_settled([300, 100, 96], 0.01))
-        for costs, compiler_share in ([100], 0), ([100, 94], 0), ([100, 106], 0), ([100, 100], 0.3):
+        self.assertTrue(stats.has_settled([100, 120], 0))
+        for costs, compiler_share in ([100], 0), ([100, 94], 0), ([100, 106], 0.02), ([100, 100], 0.3):
             self.assertFalse(stats.has_settled(costs, compiler_share), costs)
 
     def test_the_order_reverses_in_every_other_round(self):
@@ -139,22 +140,35 @@ class FilesTest(unittest.TestCase):
         page.write(self.page, results)
         self.assertEqual(self.page.read_text(), text)
 
-    def test_one_run_replaces_every_section_of_the_manual(self):
+    def stale_manual(self):
         shutil.copytree(ROOT / "docs", self.directory / "docs")
         shutil.copy(ROOT / "README.md", self.directory)
         pages = [self.directory / name for name in page.SECTIONS_BY_PAGE]
         for path in pages:
             page.write_sections(path, dict.fromkeys(page.SECTION.findall(path.read_text()), "Stale."))
+        return pages
+
+    def test_a_partial_run_replaces_only_complete_sections_that_no_headline_comes_from(self):
+        pages = self.stale_manual()
+        results = Results({}, "another machine", scripts=dict.fromkeys(("groups", "first-record", "outages", "metrics"), "| New |"))
+        self.assertEqual(page.write_other_sections(self.directory, results), ["groups"])
+        text = "".join(path.read_text() for path in pages)
+        self.assertIn(page.marked("groups", "From `tests/bench/groups.py`:\n\n| New |\n\nMeasured on another machine."), text)
+        self.assertEqual(text.count("| New |"), 1)
+
+    def test_one_run_replaces_every_section_of_the_manual(self):
+        pages = self.stale_manual()
         (self.directory / page.TIMELINE_FILE).write_text("<svg/>")
         results = complete_results().only(PAGE_SYSTEMS)
         results.scripts = dict.fromkeys(PAGE_SCRIPTS, "Progress.\n| The first consumed record | 1 (1-2) | 2 (2-3) |\n")
         results.scripts |= dict.fromkeys(("failover", "failover-kafka"), "| killed |\n| leader | 10 | 0.4 | 0.5 | 0.6 | 1 | 2 | 3 |")
         results.scripts["kafka-defaults"] = "\n".join(f"| `{name}` | {'0.30' if name == 'failover' else '1,000'} (0.2-2,000) |"
                                                       for name in SCRIPT_HEADLINES)
-        self.assertRaisesRegex(BenchError, "one line with `idle`", page.write_manual, self.directory, results, self.directory)
+        self.assertRaisesRegex(BenchError, "one line with `idle`", page.write_headlines, self.directory, results, self.directory)
         results.scripts["bulk-work"] = ("| `idle` | 1 | 2 (1-3) | 3 | 4 | 5 (4-6) |\n"
                                         "| `replicas` | 1 | 2.5 (2-3) | 3 | 4 | 50 (9-1,000), **2 failed** |")
-        page.write_manual(self.directory, results, self.directory)
+        page.write_headlines(self.directory, results, self.directory)
+        page.write_other_sections(self.directory, results)
         self.assertNotRegex("".join(path.read_text() for path in pages), r"Stale\.|Progress\.")
         readme = (self.directory / "README.md").read_text()
         self.assertIn("one replica to three | 2.5 | 2 to 3 | 50, **2 failed** | 9 to 1,000 | Tuned |", readme)

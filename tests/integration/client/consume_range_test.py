@@ -110,10 +110,11 @@ class ConsumeRangeTest(unittest.TestCase):
     def read_while(self, topic, change):
         """Calls `change` while the output is blocked in the first of two partitions, before the second is fetched."""
         create_topics(self.broker, [topic], 2)
-        self.produce(topic, ({"value": "old" * 1000, "partition": number % 2} for number in range(200)))
+        # The first record alone fills the pipe, however the producer has batched the records.
+        self.produce(topic, ({"value": "old" * 150_000, "partition": number % 2} for number in range(6)))
         command = self.command(topic, "--exit-at-end", "--command-property", "fetch.max.bytes=1000")
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as consumer:
-            consumer.stdout.readline()
+            consumer.stdout.read(1)
             change([BIN / "penstock", "topics"], [topic, "--bootstrap-server", self.broker.bootstrap])
             output, errors = consumer.stdout.read(), consumer.stderr.read()
         self.assertEqual(consumer.returncode, 1, errors)
@@ -121,7 +122,7 @@ class ConsumeRangeTest(unittest.TestCase):
 
     def test_deleted_records_count_also_in_a_partition_that_was_not_fetched_yet(self):
         _, errors = self.read_while("emptied", lambda topics, names: run([*topics, "empty", *names]))
-        self.assertIn("Offsets 0 to 99 of emptied-1 were deleted", errors)
+        self.assertIn("Offsets 0 to 2 of emptied-1 were deleted", errors)
 
     def test_a_topic_that_is_recreated_during_a_read_is_not_continued(self):
         def recreate(topics, names):

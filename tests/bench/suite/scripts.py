@@ -11,9 +11,12 @@ from . import ROOT, BenchError
 from .systems import BENCH_PROGRAMS
 
 OUTAGES = "silent-leader cut-off-leader short-cut"
+REASSIGNMENT_ROWS = "plot,idle,control,control-unthrottled,replicas,unthrottled"
+OTHER_BULK_ROWS = "idle,partitions,compaction,scale-up,catch-up,restarts,tls,full-link,backup,restore,tiering,mirror"
 # DIRECTORY stands for a temporary directory, and RESULTS for that of the results.
 PAGE_SCRIPTS = {
-    "bulk-work": "tests/bench/bulk_work.py --directory RESULTS",
+    "bulk-work": f"tests/bench/bulk_work.py --rows {REASSIGNMENT_ROWS} --directory RESULTS",
+    "other-bulk-work": f"tests/bench/bulk_work.py --rows {OTHER_BULK_ROWS} --directory DIRECTORY",
     "many-brokers": "tests/bench/many_brokers.py --directory DIRECTORY",
     "partition-scale": "tests/bench/partition_scale.py --directory DIRECTORY",
     "default-clients": "tests/bench/default_clients.py --directory DIRECTORY",
@@ -39,7 +42,7 @@ PAGE_SCRIPTS = {
 }
 # The headline table takes figures from these scripts.
 HEADLINE_SCRIPTS = ("bulk-work", "failover", "failover-kafka", "first-record", "kafka-defaults")
-ROOT_SCRIPTS = ("bulk-work", "overload", "outages", "outages-kafka", "distance", "default-clients")
+ROOT_SCRIPTS = ("other-bulk-work", "overload", "outages", "outages-kafka", "distance", "default-clients")
 SCRIPTS = PAGE_SCRIPTS | {
     "compaction": "tests/bench/cleaner.py --pairs 5",
     "compaction-latency": "tests/bench/cleaner.py --latency --pairs 5 --only zstd --megabytes 800",

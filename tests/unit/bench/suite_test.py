@@ -10,9 +10,10 @@ from xml.etree import ElementTree
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
 from suite import ROOT, BenchError, machine, page, plots, report, stats
+from suite.bulk_rows import BULK_ROWS
 from suite.results import Results, RowResult, Warmup
 from suite.rows import MEMORY, ROWS
-from suite.scripts import PAGE_SCRIPTS, SCRIPTS
+from suite.scripts import OTHER_BULK_ROWS, PAGE_SCRIPTS, REASSIGNMENT_ROWS, SCRIPTS
 from suite.stats import Ratio
 from suite.summary import SCRIPT_HEADLINES
 from suite.systems import PAGE_SYSTEMS
@@ -196,6 +197,9 @@ class FilesTest(unittest.TestCase):
         resumed.resume(path)
         self.assertEqual(resumed, saved)
         self.assertRaisesRegex(BenchError, "different values of: pairs", Results({"pairs": "6"}, "").resume, path)
+
+    def test_the_two_sections_of_bulk_work_have_every_row(self):
+        self.assertEqual(set(f"{REASSIGNMENT_ROWS},{OTHER_BULK_ROWS}".split(",")), {"plot", *BULK_ROWS})
 
     def test_every_script_exists(self):
         scripts = [word for command in SCRIPTS.values() for word in command.split() if word.endswith(".py")]

@@ -46,6 +46,7 @@ OUTPUTS = {
     "backup delete": "Deleted backup example",
     "backup describe": r"^ *test +\d",
     "backup list": "^example ",
+    "backup release-retention": "^No restore suspends the retention or compaction of .*unmanaged",
     "brokers list": "zone-a",
     "doctor --help": "exit status",
     r"doctor \|\|": "MinISRAboveReplicas",
@@ -58,6 +59,7 @@ OUTPUTS = {
     "topics list --internal": "__consumer_offsets",
     "configs.sh --alter": "Completed updating",
     "configs.sh --describe --entity-type clients": "consumer_byte_rate=",
+    "configs.sh --describe --entity-type topics --entity-name test$": "^Dynamic configs for topic test ",
     "configs.sh --describe --entity-type topics": "retention.ms=604800000",
     "configs.sh --describe --entity-type users": "shop.api.*producer_byte_rate=",
     "configs.sh --describe --topic": "max.message.bytes=",
@@ -84,6 +86,7 @@ OUTPUTS = {
     "jsonpath.*NeedsAttention": "(?i)broker 2|demo-2",
     "jsonpath.*Stalled": '"type":"Stalled"',
     "jsonpath.*balancing": '"state":',
+    "jsonpath.*faultTolerance": "partitionsAtRisk",
     "jsonpath.*notAfter": "demo-nodes-tls",
     "jsonpath.*spec.config": "auto.create.topics.enable",
     r"logs demo-0 \| grep": r"\Ano failures logged$| tiered-storage: ",
@@ -225,7 +228,9 @@ class RunbooksTest(ProductionTest):
         self.wait_for_output("Leader: none", "topics", "--describe", "--topic", "offline")
         self.follow(*INCIDENTS["broker"])
         self.wait_for_config("min.insync.replicas=2")
-        wait_for("kafka", "kafkacluster/demo", condition="NeedsAttention")
+        # The condition can still hold a finding of an earlier test.
+        wait_until(lambda: re.search(expected_output(FINDINGS.text), str(condition(self.get("kafkacluster", "demo"), "NeedsAttention"))),
+                   READY_SECONDS, diagnostics)
         self.run_block(FINDINGS)
         # This backup waits for the offline partition until the page cancels it.
         self.plugin("backup", "create", "before-upgrade", "--no-wait")

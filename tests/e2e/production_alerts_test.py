@@ -194,13 +194,9 @@ class ProductionAlertsTest(ProductionTest):
         self.assert_recovered()
 
     def test_the_network_policy_admits_prometheus_to_the_scraped_port(self):
-        def is_prometheus(peer):
-            return peer.get("namespaceSelector") == {} and any(
-                (one["key"], one["operator"]) == ("app.kubernetes.io/name", "In") and "prometheus" in one["values"]
-                for one in peer.get("podSelector", {}).get("matchExpressions", []))
-
+        labeled_namespaces = {"namespaceSelector": {"matchLabels": {"penstock.dev/collects-metrics": "true"}}}
         admitted = {port["port"] for rule in self.get("networkpolicy", "demo")["spec"]["ingress"]
-                    if any(map(is_prometheus, rule.get("from", []))) for port in rule["ports"]}
+                    if labeled_namespaces in rule.get("from", []) for port in rule["ports"]}
         scraped = {urllib.parse.urlsplit(one["scrapeUrl"]).port for one in self.targets() if one["labels"]["namespace"] == "kafka"}
         self.assertEqual(scraped, admitted)
 

@@ -73,9 +73,9 @@ class ReleasesTest(unittest.TestCase):
         old.kill() if is_killed else old.stop()
         node = self.cluster.hand_over(number, None if isinstance(old, KafkaNode) else self.kafka).start()
         self.create_topic(node, f"step-{len(self.topics)}")
-        for topic in (*TOPICS, *INTERNAL.values()):
-            wait_isr(node, topic, set(NODES))
         try:
+            for topic in (*TOPICS, *INTERNAL.values()):
+                wait_isr(node, topic, set(NODES))
             self.clients.wait_delivered(self.clients.progress()["acknowledged"] + 10)
         except (AssertionError, BrokenPipeError) as error:
             error.add_note(self.describe_stall(node))

@@ -113,6 +113,8 @@ class StrimziTest(NamespaceTest):
         self.assertIn(f"warning: KafkaConnect {old}/sinks", done.stderr)
         self.assertIn(f"warning: KafkaUser {old}/shop, spec.authentication.password.valueFrom.secretKeyRef.name", done.stderr)
         self.kubectl("create", "secret", "generic", "passwords", "--from-literal=shop=the-old-password")
+        self.assertIn("the label penstock.dev/password-source=true", done.stderr)
+        self.kubectl("label", "secret", "passwords", "penstock.dev/password-source=true")
         kubectl("apply", "-f", "-", stdin=done.stdout)
         self.wait_all_ready()
         unchanged = ("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config="

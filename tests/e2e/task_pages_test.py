@@ -77,6 +77,8 @@ class PageTest(NamespaceTest):
     def check_output(self, result, code):
         status, output = result
         self.assertEqual(status, 0, output)
+        # kube-proxy refuses connections until it has seen that the broker is ready. The client reports that, and retries.
+        output = re.sub(r"(?m)^WARN \S+: Connection refused: .*\n", "", output)
         self.assertRegex(output, r"\A" + re.escape(code["text"]).replace(re.escape("...\n"), "(?s:.*)") + r"\s*\Z")
 
 

@@ -89,7 +89,7 @@ OUTPUTS = {
     "jsonpath.*faultTolerance": "partitionsAtRisk",
     "jsonpath.*notAfter": "demo-nodes-tls",
     "jsonpath.*spec.config": "auto.create.topics.enable",
-    r"logs demo-0 \| grep": r"\Ano failures logged$| tiered-storage: ",
+    "logs demo-0 >demo-0.log": r"\Ano failures logged$| tiered-storage: ",
     "kubectl .*logs": "Z (info|warn) ",
     "kubectl patch": "patched",
     "GET /metrics": "^penstock_disk_oldest_call_seconds",

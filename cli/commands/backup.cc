@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/random.h"
 #include "cli/backup/backup_resource.h"
 #include "cli/backup/pod_target.h"
 #include "cli/backup/restore_resource.h"
@@ -232,12 +233,13 @@ Task<Result<int>> run_and_print(BackupSession& session, Format format, JobReques
   co_return status == 0 && request.is_dry_run && !outcome.account.gaps().empty() ? kGapsStatus : status;
 }
 
-// Returns a name such as "manual-20270102-030405".
+// Returns a name such as "manual-20270102-030405-9f3a1c". The random suffix separates the backups that start
+// in the same second.
 std::string default_name() {
   std::string time = kube::rfc3339(base::SystemClock().wall_ms());
   std::erase_if(time, [](char c) { return c == '-' || c == ':' || c == 'Z'; });
   std::ranges::replace(time, 'T', '-');
-  return "manual-" + time;
+  return fmt::format("manual-{}-{:06x}", time, base::SystemRandom().below(1U << 24));
 }
 
 bool is_topic_name(std::string_view name) {
@@ -530,7 +532,8 @@ Result<int> run_delete(const Options& options) {
 
 constexpr Verb kVerbs[] = {
     {"create", "[NAME]", "Create a consistent backup of a running cluster.",
-     "The default name is manual-YYYYMMDD-HHMMSS, in UTC. On Kubernetes, the command creates a KafkaBackup.\n"
+     "The default name is manual-YYYYMMDD-HHMMSS, in UTC, with a random suffix.\n"
+     "On Kubernetes, the command creates a KafkaBackup.\n"
      "Ctrl-C stops waiting, but does not cancel the backup.",
      kCreateOptions, run_create},
     {"list", "", "List the backups in the object store, oldest first.",

@@ -76,6 +76,13 @@ class CommandTest(unittest.TestCase):
     def names(self, *target):
         return [backup["name"] for backup in self.json("list", *target)["backups"]]
 
+    def test_backups_without_a_name_get_different_names_within_one_second(self):
+        source, at_source = self.start("source")
+        kcat(source, "-P", "-t", "orders", input_text=RECORDS)
+        names = [self.json("create", *at_source)["name"] for _ in range(4)]
+        self.assertEqual(len(set(names)), 4)
+        self.assertCountEqual(self.names(*at_source), names)
+
     def test_all_verbs_on_a_broker(self):
         source, at_source = self.start("source")
         kcat(source, "-P", "-t", "orders", input_text=RECORDS)
@@ -83,7 +90,7 @@ class CommandTest(unittest.TestCase):
         self.assertEqual(self.json("create", "first", *at_source, status=1)["reason"], "NameInUse")
         second = self.json("create", *at_source)
         self.assertEqual((second["result"], second["backup"]["offsets"]), ("Completed", 100))
-        self.assertRegex(self.backup("list", *at_source).stdout, r"^NAME .*\nfirst .*\nmanual-\d{8}-\d{6} ")
+        self.assertRegex(self.backup("list", *at_source).stdout, r"^NAME .*\nfirst .*\nmanual-\d{8}-\d{6}-[0-9a-f]{6} ")
         self.assertIn("is intact", self.backup("verify", "first", *at_source).stdout)
         self.assertEqual(self.json("verify", "other", *at_source, status=2)["reason"], "BackupNotFound")
         self.assertIn("--token-file", self.backup("list", *at_source[:2], status=1).stderr)

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <memory>
 #include <utility>
 
 #include <fmt/format.h>
@@ -149,9 +150,11 @@ Result<std::size_t> zstd_first_input_bytes(ByteSpan frame) {
 }  // namespace
 
 struct Decompressor::Contexts {
+  using Lz4Context = std::unique_ptr<LZ4F_dctx, decltype(&LZ4F_freeDecompressionContext)>;
+
   z_stream gzip{};
   bool has_gzip = false;
-  LZ4F_dctx* lz4 = nullptr;
+  Lz4Context lz4{nullptr, LZ4F_freeDecompressionContext};
   ZSTD_DCtx* zstd = nullptr;
 
   // The window of zstd can be as large as the output, so it is not kept after a large batch.
@@ -159,7 +162,6 @@ struct Decompressor::Contexts {
 
   ~Contexts() {
     if (has_gzip) inflateEnd(&gzip);
-    if (lz4 != nullptr) LZ4F_freeDecompressionContext(lz4);
     free_zstd();
   }
 
@@ -201,19 +203,23 @@ Result<> Decompressor::Contexts::read_gzip(ByteSpan in, Inflated& out) {
 }
 
 Result<> Decompressor::Contexts::read_lz4(ByteSpan in, Inflated& out) {
-  if (lz4 == nullptr) {
-    if (LZ4F_isError(LZ4F_createDecompressionContext(&lz4, LZ4F_VERSION))) {
+  // Only a context that has reached the end of its frame is used again. In liblz4 1.9, a reset keeps the
+  // content size of an unfinished frame, so the context would refuse the valid frames that follow.
+  Lz4Context context = std::move(lz4);
+  if (context == nullptr) {
+    LZ4F_dctx* created = nullptr;
+    if (LZ4F_isError(LZ4F_createDecompressionContext(&created, LZ4F_VERSION))) {
       return fail(Errc::kInternal, "lz4: failed to allocate a decompression context");
     }
-  } else {
-    LZ4F_resetDecompressionContext(lz4);
+    context.reset(created);
   }
   std::size_t at = 0;
   while (true) {
     TRY(out.grow());
     std::size_t produced = out.room();
     std::size_t consumed = in.size() - at;
-    const std::size_t status = LZ4F_decompress(lz4, out.at(), &produced, in.data() + at, &consumed, nullptr);
+    const std::size_t status =
+        LZ4F_decompress(context.get(), out.at(), &produced, in.data() + at, &consumed, nullptr);
     if (LZ4F_isError(status)) return fail(Errc::kCorrupt, fmt::format("lz4: {}", LZ4F_getErrorName(status)));
     out.advance(produced);
     at += consumed;
@@ -221,6 +227,7 @@ Result<> Decompressor::Contexts::read_lz4(ByteSpan in, Inflated& out) {
     if (produced == 0 && consumed == 0) return fail(Errc::kCorrupt, "lz4: truncated");
     if (at == in.size() && out.room() > 0) return fail(Errc::kCorrupt, "lz4: truncated");
   }
+  lz4 = std::move(context);
   if (at != in.size()) return fail(Errc::kCorrupt, "lz4: bytes after the end of the frame");
   return {};
 }

@@ -17,6 +17,7 @@ import zlib
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import kafka_schema  # noqa: E402
 import penstock  # noqa: E402
+from frame_stories import lz4_block, lz4_frame  # noqa: E402
 from kafka_wire import *  # noqa: E402,F403
 
 
@@ -282,6 +283,11 @@ class BadInput(unittest.TestCase):
         for what, (codec, content) in cases.items():
             self.assert_refused(INVALID_RECORD, batch(content, attributes=codec), what)
         self.assert_refused(NONE, batch(good, attributes=1), "and the whole of it")
+
+    def test_a_refused_lz4_batch_does_not_affect_the_next_one(self):
+        wrong_size = lz4_frame(lz4_block(record()), flags=0x68, fields=struct.pack("<Q", 1000))
+        self.assert_refused(INVALID_RECORD, batch(wrong_size, attributes=3), "a wrong content size")
+        self.assert_refused(NONE, batch(lz4_frame(lz4_block(record())), attributes=3), "a valid frame without a content size")
 
     def test_b33_batches_over_max_message_bytes(self):
         self.assert_refused(TOO_LARGE, batch(record(value=bytes(1100 * 1024)), crc=0), "1.1 MiB")

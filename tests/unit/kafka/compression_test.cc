@@ -1,6 +1,7 @@
 #include "kafka/compression.h"
 
 #include <gtest/gtest.h>
+#include <lz4frame.h>
 
 #include "base/random.h"
 #include "kafka/compressor.h"
@@ -35,6 +36,38 @@ TEST(Compression, NamesAreKafkas) {
   for (Compression codec : kCodecs) EXPECT_EQ(parse_compression(compression_name(codec)).value(), codec);
   EXPECT_EQ(parse_compression("uncompressed").value(), Compression::kNone);
   EXPECT_EQ(parse_compression("brotli").error().code(), Errc::kInvalidArgument);
+}
+
+// Python's LZ4 library writes the content size into each frame, and Java's does not.
+Bytes lz4_with_content_size(const Bytes& in) {
+  LZ4F_preferences_t preferences{};
+  preferences.frameInfo.contentSize = in.size();
+  Bytes out(LZ4F_compressFrameBound(in.size(), &preferences));
+  out.resize(LZ4F_compressFrame(out.data(), out.size(), in.data(), in.size(), &preferences));
+  return out;
+}
+
+TEST(Compression, ARefusedInputDoesNotAffectTheNextOne) {
+  const Bytes text = text_of(300);
+  std::vector<std::pair<Compression, Bytes>> inputs = {{Compression::kLz4, lz4_with_content_size(text)}};
+  for (Compression codec : kCodecs) inputs.emplace_back(codec, packed(codec, text));
+  for (const auto& [codec, input] : inputs) {
+    SCOPED_TRACE(compression_name(codec));
+    const Bytes valid = packed(codec, text);
+    const auto reads_valid_after = [&](base::ByteSpan first, std::size_t bytes_max) {
+      Decompressor decompressor;
+      (void)decompressor.decompress(codec, first, bytes_max);
+      const auto out = decompressor.decompress(codec, valid, text.size());
+      return out && std::ranges::equal(*out, text);
+    };
+    for (std::size_t at = 0; at < input.size(); ++at) {
+      Bytes damaged = input;
+      damaged[at] ^= 0x55;
+      ASSERT_TRUE(reads_valid_after(base::ByteSpan(input).first(at), text.size())) << "cut at " << at;
+      ASSERT_TRUE(reads_valid_after(damaged, text.size())) << "damaged at " << at;
+      ASSERT_TRUE(reads_valid_after(input, at)) << "limited to " << at;
+    }
+  }
 }
 
 TEST(Compression, RoundTripsEverySize) {

@@ -134,7 +134,9 @@ class AvroOutliner {
     if (space.empty()) space = kNullNamespace;
     outline["name"] = libavro_name(name);
     if (space != enclosing) outline["namespace"] = space;
-    defined_.insert(fmt::format("{}.{}", space, name));
+    // libavro refuses this too, but does not name the cause, and leaks the second type.
+    if (!defined_.insert(fmt::format("{}.{}", space, name)).second)
+      return invalid_avro(fmt::format("the type {} is defined twice", base::json_string(name)));
     return std::string(space);
   }
 

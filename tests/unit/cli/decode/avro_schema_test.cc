@@ -61,6 +61,14 @@ TEST(AvroSchema, InvalidSchemasAreErrors) {
     EXPECT_TRUE(avro(schema, "").starts_with("error: invalid Avro schema")) << schema;
 }
 
+TEST(AvroSchema, ATypeThatIsDefinedTwiceIsNamed) {
+  for (const std::string type :
+       {R"({"type":"enum","name":"T","symbols":["A"]})", R"({"type":"fixed","name":"T","size":1})",
+        R"({"type":"record","name":"T","fields":[]})"})
+    EXPECT_EQ(avro("[" + type + "," + type + "]", ""),
+              R"(error: invalid Avro schema: the type "T" is defined twice)");
+}
+
 TEST(AvroSchema, AFileIsTriedWithAndWithoutASchemaId) {
   const std::string pair =
       R"({"type":"record","name":"R","fields":[{"name":"a","type":"int"},{"name":"b","type":"string"}]})";

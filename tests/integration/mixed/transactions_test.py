@@ -15,6 +15,8 @@ from safety import wait_isr  # noqa: E402
 SOURCE, TARGET = "numbers", "copies"
 PARTITIONS = 2
 RECORDS = 2_000  # Of each partition, for each node that changes hands.
+# A controller of Kafka fences a killed broker only after its session of 9 s. A copier exits if its transaction times out meanwhile.
+TRANSACTION_TIMEOUT_MS = 60_000
 OVERRIDES = {"offsets.topic.replication.factor": "3", "transaction.state.log.replication.factor": "3",
              "transaction.state.log.min.isr": "2", "transaction.state.log.num.partitions": "3"}
 
@@ -41,7 +43,7 @@ class TransactionsTest(unittest.TestCase):
             self.written += [f"{partition}-{i}" for i in range(begin, begin + RECORDS)]
             kcat(self.cluster.running()[0], "-P", "-t", SOURCE, "-p", str(partition), "-X", "acks=all",
                  input_text="\n".join(self.written[begin:]) + "\n")
-            copiers.append(Copier(self.cluster, SOURCE, partition, TARGET, f"copier-{partition}"))
+            copiers.append(Copier(self.cluster, SOURCE, partition, TARGET, f"copier-{partition}", timeout_ms=TRANSACTION_TIMEOUT_MS))
             self.addCleanup(copiers[-1].kill)
         for copier in copiers:
             wait_until(lambda one=copier: one.remaining is not None, 60, "records are copied")

@@ -9,6 +9,7 @@
 
 #include "base/aio/concurrently.h"
 #include "base/config_text.h"
+#include "broker/mirror/definition.h"
 #include "kafka/messages/create_partitions_request.h"
 #include "kafka/messages/create_partitions_response.h"
 #include "kafka/mirror/deleted_mirrors.h"
@@ -21,6 +22,7 @@ namespace {
 
 // One broker of the source may have outdated metadata.
 constexpr int kSuspicionsToStop = 3;
+constexpr int kFailedCreationsToReport = 3;
 constexpr std::size_t kSkippedConfigsMax = 20;
 
 bool has_copy(const LocalTopics& local, const std::string& name) {
@@ -28,7 +30,7 @@ bool has_copy(const LocalTopics& local, const std::string& name) {
   return found != local.end() && found->second.stage != Stage::kClaim;
 }
 
-// An error that may pass is no problem yet. The topic's lag shows it if it lasts.
+// An error that may pass is no problem yet. The lag of a copy shows it if it lasts.
 std::optional<Problem> topic_problem_of(const base::Error& error) {
   switch (error.code()) {
     case base::Errc::kPermissionDenied:
@@ -129,7 +131,10 @@ aio::Task<base::Result<>> TopicSync::sync(SourceCluster source, bool checks_conf
   const auto is_settled = [&](const auto& entry) { return !round.unsettled.contains(entry.first); };
   std::erase_if(suspicions_, is_settled);
   std::erase_if(increases_, is_settled);
-  problems_ = std::move(round.problems);
+  std::erase_if(failed_creations_, is_settled);
+  // A coordinator that has outlived its spec tries no creation, so it must not replace the known problems.
+  if (context_.is_dry_run() || has_revision(*context_.cluster.image(), context_.name, context_.revision))
+    problems_ = std::move(round.problems);
   unsettled_ = std::move(round.unsettled);
   co_return base::Result<>{};
 }
@@ -153,11 +158,17 @@ aio::Task<> TopicSync::sync_topic(Round& round, const std::string& name) {
   if (synced) co_return;
   round.unsettled.insert(name);
   std::optional<Problem> problem = topic_problem_of(synced.error());
-  // A transient error does not show that the known reason for a missing copy is gone.
-  const auto known = context_.state.topics.find(name);
-  if (!problem && known != context_.state.topics.end() && known->second.phase == kNotMirrored)
-    problem = known->second.problem;
+  if (!problem && !has_copy(round.local, name)) problem = count_failed_creation(name, synced.error());
   if (problem) round.problems[name] = std::move(*problem);
+}
+
+// A topic without a copy has no lag that would show a lasting error. One that was reported stays so until it
+// has a copy, but not for its earlier reason, which the user may have just removed.
+std::optional<Problem> TopicSync::count_failed_creation(const std::string& name, const base::Error& error) {
+  const auto known = context_.state.topics.find(name);
+  const bool was_reported = known != context_.state.topics.end() && known->second.phase == kNotMirrored;
+  if (++failed_creations_[name] < kFailedCreationsToReport && !was_reported) return std::nullopt;
+  return Problem{"TopicSyncFailed", "its copy could not be created: " + error.what()};
 }
 
 aio::Task<base::Result<>> TopicSync::create(Round& round, const std::string& name,

@@ -54,6 +54,7 @@ class TopicSync {
   bool is_wanted(const Round& round, const std::string& name) const;
   void note_configs(const ConfigsByTopic& all, bool is_complete);
   aio::Task<> sync_topic(Round& round, const std::string& name);
+  std::optional<Problem> count_failed_creation(const std::string& name, const base::Error& error);
   aio::Task<base::Result<>> follow(Round& round, const LocalTopic& local, const SourceTopic& source);
   bool must_delay_delete_retention(const LocalTopic& local, const std::string& value);
   aio::Task<base::Result<>> stop_if_confirmed(const LocalTopic& local, Problem why);
@@ -69,6 +70,7 @@ class TopicSync {
   std::set<std::string> cluster_configs_;
   std::set<std::string> tiered_topics_;
   std::map<std::string, int> suspicions_;  // These count the syncs in a row that would stop a topic.
+  std::map<std::string, int> failed_creations_;
   std::map<std::string, PendingIncrease> increases_;  // Only unsettled topics have one.
 };
 

@@ -289,6 +289,31 @@ class PenstockSourceTest(MirrorTest):
         status = self.wait_status(lambda status: status["lastContactMs"] > contact + 300, "later passes have run")
         self.assertEqual(status["topics"]["taken"]["problem"]["reason"], "TopicExists")
 
+    def block_copy(self, topic):
+        """Creates the topic in the source, and an empty one here that has no leader. Returns the broker that it waits for."""
+        broker = self.standby_cluster.add(2, "broker", SMALL).start()
+        results(self.standby.admin.create_topics([admin.NewTopic(topic, 1, replica_assignment=[[2]])]))
+        broker.stop()
+        self.source.create(topic)
+        self.source.write(topic, 1)
+        return broker
+
+    def test_a_copy_that_keeps_failing_to_be_created_is_reported(self):
+        self.create()
+        broker = self.block_copy("late")
+        self.wait_reason("late", "TopicSyncFailed")
+        broker.start()
+        self.wait_copied(self.source, "late")
+        self.wait_status(lambda status: "problem" not in status["topics"]["late"], "the problem is gone")
+
+    def test_a_withdrawn_failover_is_not_the_reason_for_a_missing_copy(self):
+        self.create()
+        self.mirror("promote", "old", "--all", "--failover", "--yes")
+        self.block_copy("late")
+        self.wait_reason("late", "FailoverWithoutCopy")
+        self.mirror("promote", "old", "--cancel")
+        self.assertEqual(self.status()["topics"]["late"]["problem"]["reason"], "TopicSyncFailed")
+
     def test_producer_ids_stay_apart_along_a_chain_of_mirrors(self):
         """Each cluster gives its first producers the same IDs. A collision would acknowledge records without storing them."""
         self.source.transaction("orders", "first", "abort")
